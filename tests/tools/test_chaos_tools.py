@@ -10,6 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from tools.chaos.__main__ import main
 from tools.chaos.faults import damage as damages
 from tools.chaos.faults.nemeses import NEMESES
 from tools.chaos.faults.rig import Rig, Strike
@@ -180,6 +181,12 @@ def test_what_cannot_be_done_is_left_out_with_its_reason() -> None:
     assert "voter" in left_out["lose-disk"]
     assert not set(names) & set(left_out)
     assert set(names) | set(left_out) == set(NEMESES)
+
+
+def test_a_misspelled_fault_starts_no_run(monkeypatch, capsys) -> None:
+    monkeypatch.setattr("sys.argv", ["chaos", "--nemeses", "kill-leader,kill-leeder"])
+    assert main() == 2
+    assert "kill-leeder" in capsys.readouterr().err
 
 
 def test_nemeses_are_chosen_by_name_or_group() -> None:

@@ -30,7 +30,7 @@ Options:
 
 The exit code is 1 if a promise was broken. For example, a message was lost, stored twice or out of
 order, the cluster did not recover in time, or Porcupine did not accept the history. Porcupine needs
-Go.
+Go. The exit code is 2 for an unknown kind of fault.
 """
 
 from __future__ import annotations
@@ -58,6 +58,10 @@ def main() -> int:
         for name, nemesis in NEMESES.items():
             print(f"{nemesis.group:<13} {name:<19} {(nemesis.act.__doc__ or '').split(chr(10))[0]}")
         return 0
+    known = {"all", *NEMESES, *(one.group for one in NEMESES.values())}
+    if unknown := sorted(set(arguments["--nemeses"].split(",")) - known):
+        print(f"There is no fault {unknown[0]!r}. --list shows all.", file=sys.stderr)
+        return 2
     report = arguments["--report"]
     path = None if report == DATED else Path(report)
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # namespaces are removed then too

@@ -69,6 +69,9 @@ def complaints(judgements: list[Judgement]) -> list[str]:
 def main() -> int:
     """Run the command and return its exit code."""
     histories = docopt(__doc__)["HISTORY"]
+    for history in histories:
+        if not Path(history).is_file():
+            sys.exit(f"There is no file {history}.")
     program()
     found = {history: complaints(check(Path(history))) for history in histories}
     for history, sentences in found.items():
