@@ -34,6 +34,9 @@ class Progress(NamedTuple):
         return f"{text} ({self.percent} %{left})"
 
 
+UNKNOWN: Final = Progress(None, None)
+
+
 class ProgressMeter:
     """Turns the counts of one job into its `Progress`. The percentage never falls, even if a total
     grows. It never reaches 100, because a job that still reports is not finished."""
@@ -54,7 +57,7 @@ class ProgressMeter:
         """Return the job's progress when the present phase has finished `done` of `total` units.
         `total` is 0 if it is unknown. `seconds` is the time on a monotonic clock."""
         if not total and not self._phase:
-            return Progress(None, None)
+            return UNKNOWN
         part = min(done / total, 1) if total else 0
         finished = sum(self._weights[: self._phase]) + part * self._weights[self._phase]
         share = self._share = max(self._share, finished / sum(self._weights))

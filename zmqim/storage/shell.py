@@ -19,6 +19,7 @@ from typing import Final, assert_never
 
 from zmqim.base.disk.free_space import DiskState
 from zmqim.base.disk.names import JOURNAL_NAME, ROWS_NAME
+from zmqim.base.progress import UNKNOWN, Countdown
 from zmqim.base.system.wall_clock import CLOCK
 from zmqim.base.telemetry.durations import percentile_ms
 from zmqim.base.telemetry.memory import resident_bytes
@@ -37,7 +38,7 @@ from zmqim.storage.audit.auditor import Auditor
 from zmqim.storage.bootstrap_check import check_bootstrap_record
 from zmqim.storage.clocks import now_ms, wall_ms
 from zmqim.storage.cluster.bootstrap import StorageBootstrap, begin
-from zmqim.storage.cluster.description import adopt_published, notes, progress, propose
+from zmqim.storage.cluster.description import adopt_published, moves_left, notes, progress, propose
 from zmqim.storage.cluster.status import clock_problems, disk_space_problems, stamp_problems
 from zmqim.storage.cluster.way_back import WayBack
 from zmqim.storage.core import StorageCore
@@ -249,6 +250,7 @@ class _Shell:
             core.partitions, text, wall_ms()
         )
         self._full_seal = FullSeal(core, stores.shrink)
+        self._moves, self._moved = Countdown(), UNKNOWN
         context.control.add("seal", self._seal)
         context.control.add(BUSIEST, lambda: core.proposals.busy_channels.take(now_ms()))
         context.control.add("sealing", self._full_seal.state)
@@ -386,6 +388,7 @@ class _Shell:
         self._next_second = now + DURABLE_MARK_MS
         stores.sync_mark_and_restore_reserve()
         self._way_back.poll()
+        self._moved = self._moves.measure(now / 1_000, moves_left(core))
         self._full_seal.measure(now)
         if self._full_seal.is_running:
             purges = self._search.purges_left() if self._search else 0
@@ -558,7 +561,7 @@ class _Shell:
         if self._core.registry.wait_reason:
             problems.append(self._core.registry.wait_reason)
         problems += self._auditor.problems()
-        remarks = self._auditor.notes() + notes(self._core) + self._way_back.notes()
+        remarks = self._auditor.notes() + notes(self._core, self._moved) + self._way_back.notes()
         remarks += self._full_seal.notes()
         search: dict[str, object] = {}
         if self._search is not None:

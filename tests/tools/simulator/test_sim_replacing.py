@@ -14,6 +14,7 @@ from tools.simulator.cluster.nodes import Cores
 from tools.simulator.plan import draw
 from tools.simulator.run import Simulation, text_of
 from tools.simulator.world import MS, SECOND
+from zmqim.base.progress import Progress
 from zmqim.ids import NodeName
 from zmqim.replication.meta.next_layout import next_topology, paused
 from zmqim.storage.cluster import meta_group
@@ -46,7 +47,7 @@ def test_a_storage_that_stays_away_is_replaced_until_it_is_back(
         return {place.name for core in cores for place in core.config.voters if core.serving}
 
     def status_says(words: str) -> bool:
-        return any(words in note for node in others for note in notes(node.core))
+        return any(words in note for node in others for note in notes(node.core, Progress(40, 9)))
 
     def pause(*, is_paused: bool) -> None:
         simulation.operator._propose(others[0], paused(others[0].topology, is_paused=is_paused))
@@ -61,6 +62,7 @@ def test_a_storage_that_stays_away_is_replaced_until_it_is_back(
     assert simulation._wait(5 * SECOND, lambda: status_says("after `zmqim apply --resume`"))
     assert not status_says("--pause")
     pause(is_paused=False)
+    assert simulation._wait(5 * SECOND, lambda: status_says("(40 %, less than a minute left)"))
     assert simulation._wait(30 * SECOND, lambda: FOUR not in holders() and is_whole(others))
     assert simulation._wait(5 * SECOND, lambda: status_says("hold its share until it runs"))
     assert not status_says("--pause")

@@ -390,8 +390,8 @@ node until the problem has ended. The message has the reason:
   unreachable, or its new disk is still empty. Wait for a new disk. Otherwise check the network and
   the load.
 - *there are only 2 storages*: Add a storage node, or lower `replicas`.
-- *no storage has been given the missing replica yet*: If this stays, start the storage nodes that
-  are down, and check the network.
+- *no storage has been given the missing replica yet*: Replicas are copied a few at a time. If no
+  copy advances, start the storage nodes that are down, and check the network.
 - *storage-2 is catching up*: The storage node was away, or it is too slow. Wait. If the backlog
   grows, check its disk, its load and the network.
 - *storage-4 is being added*: A new or emptied storage node gets its copies. Wait.

@@ -248,6 +248,8 @@ def _way(replicas: Sequence[Replica]) -> str:
         more = f", of which {_size(arrived)} have arrived" if arrived else ""
         return f"{partitions} ({snapshots:,} by snapshot{more})"
     lag = sum(replica.match_lag or 0 for replica in replicas)
+    if not lag:  # A learner that waits for its snapshot has no known lag.
+        return partitions
     sizes = [replica.lag_bytes for replica in replicas]
     size = 0 if None in sizes else sum(filter(None, sizes))
     more = f" (about {_size(size)})" if size else ""

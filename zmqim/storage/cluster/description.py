@@ -8,6 +8,7 @@ description from these storages (`zmqim.bus.endpoint`).
 
 from __future__ import annotations
 
+from zmqim.base.progress import UNKNOWN, Progress
 from zmqim.bus.endpoint import BusEndpoint
 from zmqim.errors import TopologyError, WireError
 from zmqim.ids import Milliseconds
@@ -64,14 +65,19 @@ def propose(
     return {"version": layout.version, "proposal": proposal_id(operation)}
 
 
-def notes(core: StorageCore) -> list[str]:
+def moves_left(core: StorageCore) -> int:
+    """Return the number of replicas that must still move, or 0 outside of the meta group."""
+    return 0 if core.registry.group is None else core.registry.group.state.moves_left
+
+
+def notes(core: StorageCore, moved: Progress = UNKNOWN) -> list[str]:
     """Return status lines about replaced storages and moving replicas, if this storage leads the
-    meta group."""
+    meta group. `moved` is the progress of the moves."""
     group = core.registry.group
     if group is None or group.raft.lead is None or group.state.layout is None:
         return []
     replaced = [_replacement(group, name) for name in group.state.layout.layout.replaced]
-    return replaced + _moves(core, group)
+    return replaced + _moves(core, group, moved)
 
 
 def _replacement(group: MetaGroup, name: str) -> str:
@@ -86,7 +92,7 @@ def _replacement(group: MetaGroup, name: str) -> str:
     return f"{cause} {work}; `zmqim apply --pause` stops the copies"
 
 
-def _moves(core: StorageCore, group: MetaGroup) -> list[str]:
+def _moves(core: StorageCore, group: MetaGroup, moved: Progress) -> list[str]:
     """Return a status line about the replicas that still have to move, if there are any."""
     assert group.state.layout is not None
     if not group.state.moves_left:
@@ -96,6 +102,7 @@ def _moves(core: StorageCore, group: MetaGroup) -> list[str]:
     )
     if group.state.layout.layout.is_paused:
         return [f"{description}; an operator paused them: `zmqim apply --resume` goes on"]
+    description = moved.after(description)
     waits = next(iter(core.registry.waits.values()), "")
     return [f"{description}; one group: {waits}" if waits else description]
 

@@ -161,6 +161,11 @@ DESCRIPTIONS: list[tuple[Answers, Surroundings, str]] = [
         "storage-3 is being added: 1 partition (1 by snapshot).",
     ),
     (
+        led(TWO, learners=[voter("storage-3", "probing")]),
+        around(),
+        "storage-3 is being added: 1 partition.",
+    ),
+    (
         led(voter("storage-2", "probing"), THREE),
         around(),
         "storage-2 has not said yet what it holds of partition 0.",
