@@ -175,8 +175,9 @@ V0_9: Final = Release(
     backup_format=7,
     topology_values={"alerts.format": "wecom"},
 )
-"""In an export in format 2, the line `hidden` of a deleted account has the field `deleted`. 0.8
-rejects such a line, so remove the field before an import with 0.8.
+"""In an export in format 2, the line `hidden` of a deleted account has the field `deleted`, and its
+line `member` has `account_deleted`. 0.8 rejects such lines, so remove these fields before an import
+with 0.8.
 """
 
 RELEASES: Final = (

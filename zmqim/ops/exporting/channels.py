@@ -133,8 +133,10 @@ class ChannelExport:
         # The order of the roles decides who inherits the group.
         first = list(filter(self._is_current, group.roles)) if self._is_whole else []
         for uid in chain(first, (uid for uid in self._members() if uid not in first)):
-            role = {"role": group.roles[uid]} if uid in group.roles else {}
-            self._output.write({"kind": "member", **self._place(), "uid": uid, **role})
+            more: Line = {"role": group.roles[uid]} if uid in group.roles else {}
+            if self._is_whole and self._people.is_deleted(uid):
+                more["account_deleted"] = True
+            self._output.write({"kind": "member", **self._place(), "uid": uid, **more})
 
     def _has_members(self) -> bool:
         """Return True if the channel can have its own list of members."""

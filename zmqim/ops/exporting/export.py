@@ -12,8 +12,9 @@ uids are known. If you export that cluster again, the two exports differ in thre
 | the numbers in `order` | They only sort the edits and removals of one channel. |
 
 So users can reach a member who has never logged in, even with `known_uids_only`. In format 1, an
-erased uid can become known too, through the other user's side of a direct chat. The uid has no
-profile and no messages, but it accepts messages, and the list of users shows it. Erase it again.
+erased uid can become known too, through a membership or the other user's side of a direct chat. The
+uid has no profile and no messages, but it accepts messages, and the list of users shows it. Erase
+it again.
 """
 
 from __future__ import annotations

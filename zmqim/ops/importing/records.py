@@ -80,6 +80,8 @@ class Member(_Record):
     uid: str
     role: str = MEMBER
     channel_type: int = GROUP_TYPE
+    is_account_deleted: bool = False
+    """True if the user was erased, and the membership waits for the uid's next owner."""
 
 
 class Message(_Record):

@@ -18,6 +18,7 @@ from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import MessageFlag, Stranger
 from zmqim.chat.features.allowances.refusal import refusal_in
+from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.owners.deleted import is_deleted_account
 from zmqim.chat.features.owners.model import BeginErasure, EndErasure, ForgetUser
 from zmqim.chat.features.users.model import NoteJwt, SetToken, UserQuery
@@ -161,6 +162,22 @@ def test_an_export_keeps_the_deletion(tmp_path):
             rows = new.done("/user/profiles", uids=uids)
             assert [one.get("is_deleted") for one in rows] == [True, True, None]
             assert new.partition.query(UserQuery("banned", 0)).ban
+
+
+@pytest.mark.parametrize("kind", [2, 4])
+def test_an_export_keeps_the_deletion_of_a_member_without_a_direct_chat(tmp_path, kind):
+    uids = ["gone", "reused"]
+    with Stage(tmp_path) as old:
+        old.done("/channel", channel_id="g", channel_type=kind, subscribers=["ann", *uids])
+        for uid in uids:
+            old.log_in(uid)
+            old.done("/user/erase", uid=uid)
+        old.log_in("reused")
+        with moved(old, tmp_path) as new:
+            rows = new.done("/user/profiles", uids=uids)
+            assert [one.get("is_deleted") for one in rows] == [True, None]
+            assert [new.partition.query(UserQuery(uid, 0)).exists for uid in uids] == [False, True]
+            assert new.partition.query(MembersQuery(kind, "g", "", 9)).uids == ["ann", *uids]
 
 
 @pytest.fixture

@@ -123,6 +123,9 @@ class Fields(msgspec.Struct, forbid_unknown_fields=True, gc=False):
     2 sets it."""
     role: str | None = None
     """`owner`, `admin` or `member`. The default is `member`."""
+    account_deleted: Flag = None
+    """True if a member's account is deleted, and the uid has no new owner. An export in format 2
+    sets it."""
     emoji: str | None = None
     """The emoji of the reaction."""
     value: msgspec.Raw = NO_JSON
@@ -143,9 +146,9 @@ _PLACE: Final = {"channel", "channel_type", "to", "id", "uid"}
 OWN_FIELDS: Final = {
     "user": {"uid", *_PROFILE},
     "group": {"channel", "channel_type", "all_members", *_PROFILE},
-    "member": {"channel", "channel_type", "uid", "role"},
+    "member": {"channel", "channel_type", "uid", "role", "account_deleted"},
     "message": {*Fields.__struct_fields__}
-    - {"version", "all_members", "role", "emoji", "value", *_PROFILE},
+    - {"version", "all_members", "role", "account_deleted", "emoji", "value", *_PROFILE},
     "reaction": {*_PLACE, "emoji"},
     "read": _PLACE,
     **{kind: _fields_of_state(one.needs) for kind, one in VALUES.items()},
@@ -195,8 +198,9 @@ class RecordMaker:
             return group
         uid = _needed(fields, "uid")
         if kind == "member":
-            role = (fields.role or MEMBER).lower()
-            return Member(source, line, _needed(fields, "channel"), uid, role, channel_type)
+            role, channel = (fields.role or MEMBER).lower(), _needed(fields, "channel")
+            is_deleted = bool(fields.account_deleted)
+            return Member(source, line, channel, uid, role, channel_type, is_deleted)
         channel, to = _place(fields)
         if kind == "reaction":
             message, emoji = _needed(fields, "id"), _needed(fields, "emoji")

@@ -55,6 +55,7 @@ from zmqim.chat.rules.rooms import set_flags
 from zmqim.ops.importing import notes, states
 from zmqim.ops.importing.records import Message, State
 from zmqim.ops.importing.writing.channel_import import ChannelImport
+from zmqim.ops.importing.writing.deleted_accounts import mark_deleted
 from zmqim.ops.importing.writing.files import ImportedFiles
 from zmqim.ops.importing.writing.payloads import payload_of
 from zmqim.ops.importing.writing.stored_states import channel_has
@@ -159,8 +160,7 @@ class StateWriter:
                 elif uid not in named_in(*self._work.name):
                     raise _Unfit("needs a group, or a channel whose id names the user")
                 elif value.deleted:
-                    statement = "INSERT OR IGNORE INTO deleted_accounts VALUES (?)"
-                    self._work.job.scratch.execute(statement, (uid,))
+                    mark_deleted(self._work.job, uid)
                 head.floors = {**head.floors, uid: (self._upto(value.upto), 0)}
             case states.FormerMember():
                 self._write_former_member(channel, uid, value)

@@ -1,4 +1,4 @@
-"""Writes the deleted accounts that the `hidden` lines of direct chats mark."""
+"""Writes the deleted accounts that `member` lines and the `hidden` lines of direct chats mark."""
 
 from __future__ import annotations
 
@@ -7,6 +7,11 @@ from zmqim.chat.features.owners.model import OWNER, OwnerRow
 from zmqim.chat.features.profiles.model import PROFILE
 from zmqim.chat.rules.sanctions import restore_bans
 from zmqim.ops.importing.writing.channel_import import Job
+
+
+def mark_deleted(job: Job, uid: str) -> None:
+    """Remember that the input shows the account of `uid` as deleted."""
+    job.scratch.execute("INSERT OR IGNORE INTO deleted_accounts VALUES (?)", (uid,))
 
 
 def write_deleted_accounts(job: Job, old_index: int) -> None:

@@ -18,6 +18,7 @@ from zmqim.ops.importing.checks import patch_of
 from zmqim.ops.importing.records import Group, Member
 from zmqim.ops.importing.sorter import note_repeat
 from zmqim.ops.importing.writing.channel_import import ChannelImport
+from zmqim.ops.importing.writing.deleted_accounts import mark_deleted
 from zmqim.ops.importing.writing.target import RECORD_BYTES
 
 
@@ -63,6 +64,8 @@ def write_members(work: ChannelImport, members: Iterator[Member]) -> None:
                 work.note(notes.NEW_READERS, member, f"The member {member.uid!r}")
             if member.role != MEMBER:
                 _set_role(work, member)
+            if member.is_account_deleted:
+                mark_deleted(work.job, member.uid)
             work.job.report.took(member)
     # One list may be older, and have a person who has left since.
     for first, other in pairwise(digests):
