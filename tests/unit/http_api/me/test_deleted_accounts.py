@@ -257,3 +257,19 @@ def test_a_friend_cannot_write_directly_behind_the_entry_that_hides_the_chat(clu
     cluster.end(erasure)
     assert cluster.end(call, 400)["code"] == "user_deleted"
     assert read_by_next_owner(cluster, "bob", 1) == []
+
+
+def test_the_next_owner_reads_a_delayed_message_but_no_retry_of_a_stored_one(cluster):
+    fields = {"from_uid": "ada", "channel_id": "bob", "channel_type": 1, "payload": PAYLOAD}
+    fields |= {"as_client": 1}
+    cluster.log_in("bob")
+    first = cluster.done("/message/send", **fields, client_msg_no="stored")
+    cluster.port.holds = lambda asked: b"delayed" in asked[2]
+    call = cluster.begin("/message/send", **fields, client_msg_no="delayed")
+    cluster.until(lambda: cluster.port.held)
+    cluster.done("/user/erase", uid="bob")
+    assert read_by_next_owner(cluster, "bob", 1) == []
+    assert cluster.done("/message/send", **fields, client_msg_no="stored") == first
+    cluster.port.release()
+    cluster.end(call)
+    assert [one["client_msg_no"] for one in read_by_next_owner(cluster, "bob", 1)] == ["delayed"]
