@@ -5,6 +5,9 @@ logout revokes only the tokens from before its time, and none if a later login m
 
 For example, Bob logs out at 10:00 without a network, and logs in on a new phone at 10:05. At 10:30
 the old phone sends its logout. The server unregisters the old phone, and the new phone stays.
+
+The server cannot see an offline device that has reused the registered token. That device loses its
+login, as it would have with a prompt logout.
 """
 
 from __future__ import annotations

@@ -88,6 +88,21 @@ def test_beside_a_later_login_it_only_stops_the_old_notifications(phone, sign):
     assert phone.devices() == (["new"] if sign == "registration" else [])
 
 
+@pytest.mark.parametrize("is_late", [False, True])
+def test_an_offline_device_with_the_same_token_fares_as_after_a_prompt_logout(phone, is_late):
+    rig = phone.rig
+    other = rig.try_login("ann", "secret").json()["access_token"]
+    if is_late:
+        phone.log_out()
+    else:
+        assert (
+            outcome(rig.call(rig.try_login("ann", "secret").json()["access_token"], "/logout"))
+            == 200
+        )
+    assert outcome(rig.call(other)) == (401, "no_access_token")
+    assert outcome(rig.try_login("ann", "secret")) == FAILED
+
+
 def test_it_revokes_only_the_jwts_from_before_its_time(monkeypatch):
     monkeypatch.setenv("KEY", SECRET)
     with MeRig(JWT + NOTIFICATIONS) as rig:
