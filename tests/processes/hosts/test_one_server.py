@@ -78,6 +78,22 @@ def check_only_the_users_paths_are_open(visitor, api_key):
             visitor.connect(port)
 
 
+def check_only_an_own_page_gets_the_whole_path_of_an_upload(visitor, token):
+    """A page of another origin may come through a further proxy, which has its own path."""
+    tus = {"Tus_Resumable": "1.0.0", "Upload_Length": "6", "Authorization": f"Bearer {token}"}
+    path = "/me/file/uploads?channel_id=ann&channel_type=1&client_msg_no=b"
+    for headers, folder in (
+        ({"Origin": f"https://{DOMAIN}"}, "/me/file/uploads"),
+        ({"Origin": ORIGIN}, "uploads"),
+        ({"Origin": ORIGIN, "X_Zmqim_Prefix": "/chat"}, "/chat/me/file/uploads"),
+        ({}, "uploads"),
+    ):
+        connection, answer = visitor.ask(path, b"", **tus, **headers)
+        with closing(connection):
+            assert answer.status == 201, answer.read()
+            assert answer.headers["location"].rpartition("/")[0] == folder, headers
+
+
 def check_sockets_count_for_the_true_address(site, visitor):
     """Loopback has no bound, and each named address would have its own."""
     upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec_WebSocket_Version": "13"}
@@ -116,6 +132,7 @@ def test_the_server_is_public_and_returns_from_its_repository(tmp_path):
         status, body, _ = visitor.call(upload, b"a file", login["access_token"])
         assert status == 200, body
         file = json.loads(body)["url"]
+        check_only_an_own_page_gets_the_whole_path_of_an_upload(visitor, login["access_token"])
         services = visitor.call("/me/notifications/services", b"{}", login["access_token"])
         assert b"vapid_public_key" in services[1]
 
