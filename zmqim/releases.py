@@ -173,7 +173,7 @@ V0_9: Final = Release(
     feature_level=10,
     disk_mark=11,
     backup_format=7,
-    topology_values={"alerts.format": "wecom"},
+    topology_values={"alerts.format": "wecom", "listeners.events": "user.onlinestatus.stale"},
 )
 """In an export in format 2, the line `hidden` of a deleted account has the field `deleted`, and its
 line `member` has `account_deleted`. 0.8 rejects such lines, so remove these fields before an import

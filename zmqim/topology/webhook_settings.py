@@ -45,7 +45,8 @@ ANNOUNCED = (
 )
 """The events that rules announce (`zmqim.chat.features.announcements`)."""
 USER_UNREAD = "user.unread"
-ALL_EVENTS = (*EVENTS, MESSAGE_UPDATED, *ANNOUNCED, USER_UNREAD)
+STATUSES_STALE = "user.onlinestatus.stale"
+ALL_EVENTS = (*EVENTS, STATUSES_STALE, MESSAGE_UPDATED, *ANNOUNCED, USER_UNREAD)
 GAP = "webhook.gap"
 """The event that reports messages which the webhook missed. `events` cannot switch it off."""
 AUTHORIZATION = "authorization_file"
@@ -161,7 +162,7 @@ class WebhookSettings:
     def follows_logs(self) -> bool:
         """True if the webhook reports messages or changes, which it reads from the partitions'
         logs. Only the events for online status and for reminders have other sources."""
-        return any(event not in (USER_ONLINE, USER_UNREAD) for event in self.events)
+        return any(event not in (USER_ONLINE, STATUSES_STALE, USER_UNREAD) for event in self.events)
 
     def check_rules(self, table: Table) -> None:
         """Check that a signed webhook has a secret, and that gRPC comes without keys for HTTP."""

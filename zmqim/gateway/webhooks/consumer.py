@@ -16,6 +16,7 @@ agree again.
 | event | guarantee |
 |---|---|
 | `user.onlinestatus` | best effort: {WEBHOOK_STATUS_TRIES_MAX} tries |
+| `user.onlinestatus.stale` | a retry every {STALE_ROUND_SECONDS}, except after status 413 or 422 |
 | `msg.offline` of a message with `no_persist` | best effort: one try |
 | `user.unread` | its [own retries](webhooks.md#userunread) |
 | all other events | at least once, whichever processes die |
@@ -64,6 +65,7 @@ from zmqim.ids import NodeName, PartitionId, gateway_of
 from zmqim.limits import FOLLOWED_MESSAGES_MAX, WEBHOOK_BOOK_MS, WEBHOOK_POLL_MS, WEBHOOK_POSTS_MAX
 from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.ring.routers import owner_of
+from zmqim.topology.values import Topology
 from zmqim.topology.webhook_settings import (
     ANNOUNCED,
     GAP,
@@ -71,6 +73,15 @@ from zmqim.topology.webhook_settings import (
     MESSAGE_UPDATED,
     WebhookSettings,
 )
+
+
+def sharing_of(topology: Topology, name: str) -> list[NodeName]:
+    """Return the gateways that have the webhook of this name."""
+    return [
+        gateway.name
+        for gateway in topology.gateways
+        if any(dict(one.settings).get("name") == name for one in gateway.listeners)
+    ]
 
 
 def belongs_here(port: GatewayPort, sharing: Sequence[NodeName], partition: int) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Annotated, Any, Final
+from typing import Annotated, Final
 
 import msgspec
 from msgspec import Meta
@@ -39,6 +39,12 @@ class WebhookGap(msgspec.Struct):
         msgspec.field(name="from")
     )
     upto: Annotated[int, Meta(description="End of the gap in the partition's log.")]
+
+
+class StaleStatuses(msgspec.Struct):
+    """The body of user.onlinestatus.stale."""
+
+    webhook: Annotated[str, Meta(description="The webhook's name in the topology.")]
 
 
 class RemovedMessages(msgspec.Struct):
@@ -154,15 +160,37 @@ arrive last.
   again, so its counts can differ from the first try.
 - A gateway that restarts after a crash reports the end of its former sessions. It can repeat an end
   that it has already reported. After a power cut, it can miss the last half minute's logins.
-- Entries can get lost, for example if a host never returns or the application is down. The endpoint
-  `/user/onlinestatus` has the present state. After you lose a host, ask it about the users in your
-  table, and mark the missing ones as offline.
+- Entries can get lost, for example if a host never returns or the application is down. So also
+  subscribe to [`user.onlinestatus.stale`](webhooks.md#useronlinestatusstale), which says when to
+  correct your table.
 - In a network partition, the users of an unreachable gateway count as offline, and no entry
   corrects this later. A gateway that reaches no leader posts its own entries when it is back.
 - A gateway that stops waits up to {FINISH_MS_MAX} to report the end of its sessions.
 
 ```json
 ["ada-0-1-17-1-1", "bob-1-0-12-0-0"]
+```
+"""
+STALE_KIND: Final = EventKind(
+    names.STATUSES_STALE, StaleStatuses, "Your table of online users may be out of date."
+)
+"""Respond first. Then ask `/user/onlinestatus` about the users who are online in your table, and
+mark the missing ones as offline. Retry if that request fails. If an entry of `user.onlinestatus`
+arrives in the meantime, keep the entry. To find lost logins too, ask about your other users.
+
+The event comes after each of these causes, usually within half a minute:
+
+- A gateway process has died, stopped, started, or become unreachable or reachable. One live gateway
+  with this webhook posts the event, so give the webhook to all gateways.
+- The cluster has started, for example from a backup after the loss of its server.
+- A gateway process has dropped entries, for example while your application was down. Each such
+  process posts the event.
+
+A process posts at most one event in {STALE_ROUND_SECONDS}. One cause can give several events, and
+your table may have been right.
+
+```json
+{"webhook": "im"}
 ```
 """
 GAP_KIND: Final = EventKind(names.GAP, WebhookGap, "The webhook has missed messages.")
@@ -182,10 +210,8 @@ their channels still has them. Each webhook gets this event, whatever its `event
 {"webhook": "im", "partition": 3, "from": 1200, "upto": 48000}
 ```
 """
-_KINDS: Final[dict[str, EventKind[Any]]] = EVENTS | {
-    one.name: one
-    for one in (STORED_KIND, REMOVED_KIND, OFFLINE_KIND, STATUSES_KIND, GAP_KIND, UNREAD_KIND)
-}
+_OWN_KINDS: Final = (STORED_KIND, REMOVED_KIND, OFFLINE_KIND, STATUSES_KIND, STALE_KIND, GAP_KIND)
+_KINDS: Final = EVENTS | {one.name: one for one in (*_OWN_KINDS, UNREAD_KIND)}
 WEBHOOK_KINDS: Final = [_KINDS[name] for name in (*names.ALL_EVENTS, names.GAP)]
 """All events that a topology can name. A name without a declaration fails the import."""
 

@@ -15,18 +15,24 @@ from zmqim.gateway.partitions.client import PartitionClient
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.secret_files import watch_of
 from zmqim.gateway.webhooks.check_socket import serve_checks
-from zmqim.gateway.webhooks.consumer import WebhookConsumer, belongs_here
+from zmqim.gateway.webhooks.consumer import WebhookConsumer, belongs_here, sharing_of
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.letters import DeadLetters, letters_of
 from zmqim.gateway.webhooks.online_file import OnlineFile
 from zmqim.gateway.webhooks.posters import AnyPoster, new_poster
 from zmqim.gateway.webhooks.redaction import keep_redacted, redacted
+from zmqim.gateway.webhooks.stale_statuses import report_stale
 from zmqim.gateway.webhooks.statuses import Statuses
 from zmqim.gateway.webhooks.transients import Transients
 from zmqim.gateway.workers.locks import WorkerLock
-from zmqim.ids import NodeName, gateway_of
-from zmqim.topology.values import Topology
-from zmqim.topology.webhook_settings import MESSAGE_OFFLINE, USER_ONLINE, USER_UNREAD, settings_of
+from zmqim.ids import gateway_of
+from zmqim.topology.webhook_settings import (
+    MESSAGE_OFFLINE,
+    STATUSES_STALE,
+    USER_ONLINE,
+    USER_UNREAD,
+    settings_of,
+)
 
 TAKE_OVER_SECONDS: Final = 0.2
 """Interval at which a worker checks whether the worker that posts stored messages has ended."""
@@ -94,8 +100,11 @@ class WebhookListener:
             )
             self._port.watch_transients(transients.add)
             self._watch(asyncio.create_task(transients.run()))
+        statuses = self._statuses = Statuses(delivery, self._port)
+        if STATUSES_STALE in settings.events:
+            reporting = report_stale(self._port, name, delivery, statuses, asyncio.sleep)
+            self._watch(asyncio.create_task(reporting))
         if USER_ONLINE in settings.events:
-            statuses = self._statuses = Statuses(delivery, self._port)
             path = context.folder / "online" / f"{name}.{self._port.name}.jsonl"
             statuses.resume(OnlineFile(path, partial(self._port.report, f"webhook {name}, online")))
             self._port.watch_sessions(statuses.add)
@@ -164,15 +173,6 @@ class WebhookListener:
             self._lock.close()
         if self._poster is not None:
             await self._poster.close()
-
-
-def sharing_of(topology: Topology, name: str) -> list[NodeName]:
-    """Return the gateways that have the webhook of this name."""
-    return [
-        gateway.name
-        for gateway in topology.gateways
-        if any(dict(one.settings).get("name") == name for one in gateway.listeners)
-    ]
 
 
 def _ended(task: asyncio.Task[None]) -> None:

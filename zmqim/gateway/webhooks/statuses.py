@@ -9,7 +9,7 @@ after a newer entry of another gateway, and the application would keep the old c
 
 After a crash, the next process first posts the end of each session that the application may still
 count (`online_file`). A change can still get lost, for example if the application is down. The
-application can query the current presence over HTTP.
+application can then query the current presence over HTTP (`stale_statuses`).
 """
 
 from __future__ import annotations
@@ -69,6 +69,8 @@ class Statuses:
         """Lets only one batch be on its way, so that the changes stay in order."""
         self._file: OnlineFile | None = None
         self._capacity = WEBHOOK_STATUSES_MAX
+        self.has_dropped = False
+        """True if a change was dropped. `report_stale` resets this flag."""
 
     def resume(self, file: OnlineFile) -> None:
         """Queue the end of the former process's sessions, and keep the new sessions in `file`. Call
@@ -85,6 +87,7 @@ class Statuses:
         while len(self._waiting) > self._capacity:
             self._settle([self._waiting.popleft()[1]])
             self._port.count("webhook_statuses_dropped")
+            self.has_dropped = True
 
     async def run(self) -> None:
         """Post the queued changes, until cancelled."""
@@ -132,6 +135,7 @@ class Statuses:
             self._settle([change for _, change in batch[: len(batch) - len(changes.waiting)]])
             if changes.failed:
                 self._port.count("webhook_statuses_dropped", len(changes.failed))
+                self.has_dropped = True
         return True
 
     def _settle(self, changes: list[SessionChanged]) -> None:
