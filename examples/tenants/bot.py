@@ -11,8 +11,8 @@ UID = "support-bot"
 
 
 async def answer(message: Message) -> None:
-    if message.from_uid == "____system" or message.json.get("type") in (1001, 1002):
-        return  # A notice, such as "Ada added Bob".
+    if message.is_notice:  # such as "Ada added Bob"
+        return
     company = message.from_uid.partition(":")[0]  # Look up only this company's data.
     await message.reply(f"Support for {company} here. You wrote: {message.text}")
 

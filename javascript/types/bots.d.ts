@@ -5,7 +5,12 @@
  *
  * ```js
  * const bot = new Bot(chat);
- * chat.on("message", (question) => bot.answer(question, `you said: ${question.message.text}`));
+ * chat.on("message", (question) => {
+ *   const { payload, sender, text } = question.message;
+ *   // Skip notices such as "Ada added Bob". Those of the system account have no sender.
+ *   if (!sender || Number(payload.type) >= 1000) return;
+ *   bot.answer(question, `you said: ${text}`);
+ * });
  * ```
  */
 export class Bot {

@@ -129,7 +129,8 @@ class Client:
 
         async with Client("tcp://127.0.0.1:5100", "alice", token, api=api) as alice:
             sent = await alice.send("bob", {"type": 1, "content": "hello"})
-            await alice.serve(lambda message: message.reply(f"you said: {message.text}"))
+            async for message in alice.messages():
+                print(message.from_uid, message.text)
 
     `async with` calls `connect` and `close`.
 
@@ -715,6 +716,7 @@ class Client:
         ends at its first exception. Any user can cause an exception: after a block, `Message.reply`
         raises `RefusedByServer`.
 
+        - Notices such as "Ada added Bob" come too. Most bots skip them with `Message.is_notice`.
         - Conversations run concurrently, and each keeps its order. At most `answers_max` answers
           run at once, and at most 4 for one sender. A long backlog stays on the server.
         - If an answer fails, the client logs the exception, and continues with the next message. It

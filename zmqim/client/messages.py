@@ -27,6 +27,7 @@ BUTTONS_MAX = 12
 reader leaves the other buttons out. Topic: sdk."""
 MARK_FIELD = "exchange"
 """The field of a payload with the mark of an answer whose client_msg_no cannot carry it."""
+_FIRST_NOTICE = 1000
 
 Payload = bytes | str | Mapping[str, Any]
 """The payload of a message. A mapping is sent as JSON, and a str or bytes as they are."""
@@ -185,6 +186,13 @@ class Message(msgspec.Struct, frozen=True, dict=True):
     def json(self) -> dict[str, Any]:
         """The payload as a dict, or an empty dict if the payload is not a JSON object."""
         return object_in(self.payload)
+
+    @property
+    def is_notice(self) -> bool:
+        """True for a notice such as "Ada added Bob", which a bot should not answer. A notice comes
+        from "____system", or its payload has a `type` of 1000 or above."""
+        kind = self.json.get("type")
+        return self.from_uid == SYSTEM_UID or (isinstance(kind, int) and kind >= _FIRST_NOTICE)
 
     @property
     def file(self) -> Attachment | None:

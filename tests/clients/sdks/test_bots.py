@@ -566,6 +566,31 @@ def test_three_bots_end_their_exchange_with_a_reply_a_send_and_a_stream(cluster,
     play(cluster, scene)
 
 
+@pytest.mark.parametrize(("page", "name"), [("start/bot", "echo"), ("build/python-sdk", "bot")])
+def test_two_bots_of_the_manual_skip_notices_and_end_their_exchange(cluster, caplog, page, name):
+    manual, group, uids = {}, fresh("group"), [fresh("bot"), fresh("bot")]
+    exec(re.split(r"\n(?:async def main|await client)", example(page, name))[0], manual)
+
+    async def scene(ada):
+        backend = Backend(cluster.http, cluster.api_key)
+        await backend.create_group(group, [ada.uid, *uids])
+        async with (
+            served(cluster, uids[0], manual["answer"]),
+            served(cluster, uids[1], manual["answer"]),
+        ):
+            await ada.send(group, {"type": 1002, "content": "Ada added Bob"}, 2)
+            await backend.send("____system", group, text_payload("Bob joined"), 2)
+            await ada.send(group, {"type": "no number", "content": "hello"}, 2)
+            while "without a person" not in caplog.text:
+                await asyncio.sleep(0.1)
+        answers = [one.text for one in await ada.me.history(group, 2) if one.from_uid in uids]
+        assert {text.split(": ")[-1] for text in answers} == {"hello"}
+        assert answers.count("you said: hello") == 2
+        assert len(answers) <= 10
+
+    play(cluster, scene)
+
+
 def test_two_bots_without_the_http_api_learn_the_bound_from_the_gateway(cluster):
     async def echo(bot):
         async for message in bot:
