@@ -85,20 +85,38 @@ def test_an_erasure_reads_all_pages_and_drops_each_channel_once(rig, monkeypatch
     assert DropLeftovers not in logged
 
 
-def test_only_a_clearing_erasure_drops_a_person_conversation(rig):
+def erase_and_clear(rig, uid):
     async def one_by_one(writes):
         for write in writes:
             await write
 
+    eraser = Eraser(Caller(Shared(rig.port, 1)), uid, one_by_one, leaves=True, clears=True)
+    with pytest.raises(StopIteration):
+        eraser.erase(99).send(None)
+
+
+def test_only_a_clearing_erasure_drops_a_person_conversation(rig):
     rig.say("eve", "bob", 1)
     rig.done("/user/erase", uid="eve")
     assert rig.unread() == {"eve": 0}
-    eraser = Eraser(Caller(Shared(rig.port, 1)), "eve", one_by_one, leaves=True, clears=True)
-    with pytest.raises(StopIteration):
-        eraser.erase(99).send(None)
+    erase_and_clear(rig, "eve")
     assert rig.stored() == []
     rig.say("eve", "bob", 1)
     assert rig.unread() == {"eve": 1}
+
+
+def test_a_purged_direct_chat_stays_hidden_while_a_new_leader_repeats_the_outbox(rig):
+    rig.say("eve", "bob", 1)
+    erase_and_clear(rig, "eve")
+    logged = [decode_operation(body) for _, body in rig.port.partition.log]
+    for report in (one for one in logged if type(one) is DeriveConversations):
+        rig.apply(report)
+    assert len(rig.stored()) == 1
+    meanwhile = rig.unread(), rig.done("/conversation/overview", uid="bob")["conversations"]
+    for drop in (one for one in logged if type(one) is DropConversations):
+        rig.apply(drop)
+    assert rig.stored() == []
+    assert meanwhile == ({}, [])
 
 
 def test_a_late_drop_spares_a_conversation_with_a_new_message(rig):
