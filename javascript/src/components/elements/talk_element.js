@@ -36,8 +36,7 @@ import { ClientElement } from "./client_element.js";
  * - A text highlights the names that its payload's `mention` lists. A payload with
  *   `forwarded: true` gets a mark. Audio with `recorded: true` shows without its file's name.
  * - A notice says why the user cannot write: the account is deleted, the group is disbanded, only
- *   admins may write, or the user is muted. The last two need the feature `groups`. A muted user
- *   can write a draft, and send it after the mute.
+ *   admins may write, or the user is muted. The last two need the feature `groups`.
  *
  * # Links and Markdown
  *

@@ -14,7 +14,6 @@ import { watchRules } from "./rules.js";
 /** @import { Talk } from "../views/talk.js" */
 
 export { checkTarget } from "./forward_target.js";
-export { noticeText } from "./notice_bar.js";
 
 const withSubjects = onDemand(() => import("./subject_card.js"));
 

@@ -6,7 +6,7 @@ import { watchFiles } from "../files/intake.js";
 import { loaded } from "../loading.js";
 import { mayEdit } from "../messages/menu.js";
 import { describe, isNotice, nameFor, wordsOf } from "../messages/summaries.js";
-import { barrierOf, mayWrite } from "../permissions.js";
+import { mayWrite } from "../permissions.js";
 import { Drafts } from "./drafts.js";
 import { growing } from "./growth.js";
 import { isComposing } from "./keys.js";
@@ -267,9 +267,6 @@ export class Composer {
     event.preventDefault();
     if (!this.#open) return;
     const { conversation, place } = this.#open;
-    // A muted user has no button to send, but the field stays and takes Enter.
-    const barrier = barrierOf(this.#ui, conversation);
-    if (barrier) return this.#explain(conversation, barrier);
     if (this.#showsNote)
       return this.#recorder?.send(this.#sender(place), this.#drafts, () => this.#sent(place));
     this.#field.focus();
@@ -286,17 +283,6 @@ export class Composer {
       return this.#sendFiles(place, files, replyTo, captionFields(content, mention));
     this.#sender(place).send(content, { replyTo, mention });
     this.#sent(place);
-  }
-
-  /**
-   * Say why the user cannot write.
-   * @param {Conversation} conversation
-   * @param {string} barrier
-   */
-  async #explain(conversation, barrier) {
-    const ui = this.#ui;
-    const { noticeText } = await loaded(ui, import("../extras/index.js"));
-    ui.toast(noticeText(ui, conversation, barrier), "bad");
   }
 
   /**
