@@ -122,6 +122,8 @@ CELLS = [{"type": "raw_text", "text": one} for one in "ab"]
 
 NUMBERED = {"type": "rich_text_list", "style": "ordered", "elements": [run("a")]}
 STRUCK = {"type": "text", "text": " Monday ", "style": {"strike": True}}
+YES, NO = {"text": plain("Yes")}, {"text": plain("No")}
+GENERICS = "List<String> Map<K, V> set<std::byte> Of<A|B> <!DOCTYPE html> a < b > c"
 
 
 @pytest.mark.parametrize(
@@ -165,6 +167,23 @@ STRUCK = {"type": "text", "text": " Monday ", "style": {"strike": True}}
             "on ~Monday~ Tuesday",
         ),
         ({"blocks": [{"type": "actions", "title": "List<String> &lt;"}]}, "List<String> &lt;"),
+        (
+            {"text": "Note: on Monday Tuesday", **rich(run("on", STRUCK, "Tuesday"))},
+            "Note: on Monday Tuesday\non ~Monday~ Tuesday",
+        ),
+        ({"text": "~5pm Monday", **rich(run("~5pm", STRUCK))}, "~5pm ~Monday~ "),
+        ({"text": "on ~Monday~", **rich(run("on Monday"))}, "on ~Monday~"),
+        (
+            {"text": "*Hi*, <@U1|a> :wave::skin-tone-4:", **rich(run("Hi, ", USER, " ", WAVE))},
+            "*Hi*, @ann 👋🏽",
+        ),
+        ({"attachments": [{"title": GENERICS, "footer": GENERICS}]}, f"{GENERICS}\n{GENERICS}"),
+        ({"attachments": [{"title": "List&lt;String&gt;"}]}, "List<String>"),
+        (
+            {"blocks": [{"type": "checkboxes", "options": [YES, NO], "initial_options": [YES]}]},
+            "Yes\nNo\n[selected: Yes]",
+        ),
+        ({"blocks": [{"type": "external_select", "initial_option": NO}]}, "[selected: No]"),
         (rich(run("cut \ud83d")), "cut \ufffd"),
         (
             {"text": "a", "attachments": [{"fallback": "short", "pretext": "b", "text": "c"}]},
@@ -184,6 +203,19 @@ STRUCK = {"type": "text", "text": " Monday ", "style": {"strike": True}}
 def test_the_text_of_blocks_and_attachments_arrives(tmp_path, content, text):
     (found,), reasons = read(tmp_path, {"ts": TS, "bot_id": "B1", **content})
     assert (found.text, reasons) == (text, [])
+
+
+@pytest.mark.parametrize(
+    "pair",
+    [
+        *[("Balance 5", "Balance -5"), ("150", "1.50"), ("if a b", "if a != b"), ("23", "2*3")],
+        *[("paid", "unpaid"), ("ListString", "List<String>"), ("Build ✅", "Build ❌")],
+    ],
+)
+def test_a_summary_and_a_block_that_differ_in_meaning_both_arrive(tmp_path, pair):
+    for summary, text in (pair, reversed(pair)):
+        (found,), _ = read(tmp_path, {"ts": TS, "text": summary, "blocks": [section(text)]})
+        assert found.text == f"{summary}\n{text}"
 
 
 def test_a_link_to_a_file_in_a_block_loses_its_token(tmp_path):

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from typing import Any, Final
 
 from zmqim.ops.importing.readers.slack.schemas import other_fields, words
+from zmqim.ops.importing.readers.slack.texts import PlainText
 
 DEPTH_MAX: Final = 30
 """Maximum depth of the blocks in a message of Slack. When reached: a note reports the rest."""
@@ -48,8 +49,11 @@ _ATTACHMENT_FIELDS: Final = words(
     " service_url channel_id channel_name channel_team is_share is_msg_unfurl is_reply_unfurl"
     " is_thread_root_unfurl is_app_unfurl app_unfurl_url app_id bot_id bot_team_id msg_subtype"
 )
-_NO_WORDS: Final = re.compile(r"(?<=[A-Z0-9]{9})\|[^<>]*>|&\w+;|[\W_]+")
-"""Punctuation, and the label behind the id of a user or a channel."""
+_LABEL: Final = re.compile(r"(<[@#!][^<>|]*)\|[^<>]*>")
+"""The label behind the id of a user or a channel. Blocks have only the id."""
+_STYLE: Final = re.compile(r"(?<![A-Za-z0-9])[*_](?=\S)|(?<=\S)[*_](?![A-Za-z0-9])|[`•◦]")
+"""Bullets, and the marks of bold, italic and code. The signs in 2*3 and a_b are no marks."""
+_STRUCK: Final = re.compile(r"~(?!\s)([^~\n]+)(?<!\s)~")
 _TRIMMED_LINE: Final = re.compile(r"\S(?:.*\S)?")
 _NO_TEXTS: Final = ("[no preview available]", "This content can't be displayed.")
 """Slack writes these where an app has given no summary."""
@@ -163,6 +167,8 @@ class Content:
         text = _lines(
             [_escaped(one) if isinstance(one, str) else self._text(one, depth) for one in shown]
         )
+        for one in _list_of(found.get("initial_options") or found.get("initial_option")):
+            text = _lines([text, f"[selected: {self._text(one, depth)}]"])
         if kind in ("image", "video"):
             self.files += "slack_file" in found
             address = found.get("title_url") or found.get("video_url") or found.get("image_url")
@@ -188,18 +194,28 @@ def without_rich_text(blocks: Any) -> list[Any]:
 
 
 def _with_summary(summary: str, text: str) -> str:
-    """Return a message's summary and its full text together, or only the one that has all words of
-    the other. Slack's placeholders for a missing summary are dropped."""
+    """Return a message's summary and its full text together, or only the one that includes the
+    other. Slack's placeholders for a missing summary are dropped."""
     if not text:
         return summary
     if not summary or summary in _NO_TEXTS:
         return text
-    summary_words, text_words = _NO_WORDS.sub("", summary), _NO_WORDS.sub("", text)
-    if summary_words == text_words and "~" in text and "~" not in summary:
-        return text  # Only the full text shows which words are struck through.
-    if summary == text or (text_words and text_words in summary_words):
+    if _includes(summary, text):
         return summary
-    return text if summary_words and summary_words in text_words else f"{summary}\n{text}"
+    return text if _includes(text, summary) else f"{summary}\n{text}"
+
+
+def _includes(whole: str, part: str) -> bool:
+    """Return True if `whole` has the words of `part`, with their signs and strike-through."""
+    return all(one in other for one, other in zip(_meaning(part), _meaning(whole), strict=True))
+
+
+def _meaning(marked: str) -> tuple[str, str]:
+    """Return the words of a text, each between spaces, and the characters that it strikes out."""
+    text = PlainText(_LABEL.sub(r"\1>", marked), {}, {}).text
+    text = _STYLE.sub("", text.replace("```", " "))
+    found = [one.rstrip(".,:;!") for one in _STRUCK.sub(r"\1", text).split()]
+    return f" {' '.join(found)} ", "".join(_STRUCK.findall(text)).replace(" ", "")
 
 
 def _list_text(found: dict[str, Any], items: list[str]) -> str:

@@ -17,6 +17,7 @@ _FILE_LINK: Final = re.compile(
     r"https?://(?:files[\w-]*\.slack\.com|slack-files\.com|[\w.-]*\.slack\.com/files)/"
     r"|.*[?&;]t(?:oken)?=xox[a-z]-"
 )
+_SCHEME: Final = re.compile(r"[\w+.-]+:[^:\s]")
 _EVERYBODY: Final = ("!channel", "!here", "!everyone")
 
 
@@ -55,10 +56,12 @@ class PlainText:
             self.mentions_all = True
             return f"@{name}"
         if target[0] == "!":  # A date, or a group of users.
-            return label or f"@{name}"
+            return label or (found[0] if " " in name else f"@{name}")
         if _FILE_LINK.match(target):
             self.file_links += 1
             return label if label and "/" not in label else "[file]"
+        if not (_SCHEME.match(target) or (label and "." in target)):
+            return found[0]  # No link: an app has not escaped a text such as List<String>.
         if label in ("", target):
             return target
         return label if target.endswith((f":{label}", f"//{label}")) else f"{label} ({target})"
