@@ -215,12 +215,31 @@ LINKS = {
     "www.shop.example/a?b=1.": "https://www.shop.example/a?b=1",
     "请看https://a.example/x，然后": "https://a.example/x",
     "发给ann@a.example吧": "mailto:ann@a.example",
-    "「https://a.example/佐々木〆」": "https://a.example/" + quote("佐々木〆"),
-    "https://a.example/\uff21\uff11。": "https://a.example/" + quote("\uff21\uff11"),
-    "https://a.example/می\u200cروم": "https://a.example/" + quote("می\u200cروم"),
     "'https://a.example/y'": "https://a.example/y",
     "main.py javascript:alert(1) ftp://a.example //a.example @Ann": None,
 }
+LINKS_IN_SCRIPTS = {
+    "「https://a.example/佐々木〆」": "https://a.example/" + quote("佐々木〆"),
+    "https://a.example/\uff21\uff11。": "https://a.example/" + quote("\uff21\uff11"),
+    "https://a.example/می\u200cروم": "https://a.example/" + quote("می\u200cروم"),
+    **{
+        f"https://a.example/ジ{sign}я{sign}": "https://a.example/" + quote(f"ジ{sign}я")
+        for sign in "・·་״\u2019\u2013\uff1d"
+    },
+    "https://a.example/사진icon@2x.png": f"https://a.example/{quote('사진')}icon@2x.png",
+    "여기https://a.example/k": "https://a.example/k",
+    "ดูที่www.a.example에서": "https://www.a.example/",
+    "https://www.abc中文.com/a": "https://www.xn--abc-x68do18h.com/a",
+    "https://shop.abc中文.com你好": "https://shop.xn--abc-x68do18h.com/",
+    "https://example.com你好.Thanks": "https://example.com/",
+}
+
+
+def test_a_link_has_whole_words_and_the_right_host_in_each_script(order):
+    order.say("\n".join(LINKS_IN_SCRIPTS))
+    page = order.open()
+    page.wait("all('.text a').length > 0")
+    assert page.run("all('.text a').map(it => it.href)") == list(LINKS_IN_SCRIPTS.values())
 
 
 def test_links_buttons_reactions_and_the_apps_entries_of_the_menu(order, tmp_path):
