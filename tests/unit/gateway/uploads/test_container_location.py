@@ -74,11 +74,27 @@ FILES = {
     + box(b"brob", b"Exif", SECRET)
     + box(b"jxlc", KEPT)
     + box(b"xml ", XMP),
+    "MKV with a title": element("1a45dfa3")
+    + element("18538067", element("1549a966", element("7ba9", SECRET), element("4d80", KEPT))),
     "MKV": matroska(has_size=True),
     "recorded WebM": matroska(has_size=False),
 }
 OGG = b"OggS\0\2".ljust(28, b"\0")
 AVI = b"RIFF\0\0\0\0AVI " + SECRET
+ASF = bytes.fromhex("3026b2758e66cf11").ljust(30, b"\0")
+ASF_STREAM = bytes.fromhex("9107dcb7b7a9cf11").ljust(24, b"\0")
+ASF_DATA = bytes.fromhex("3626b2758e66cf11")
+WMA = ASF + bytes(2000) + ASF_STREAM + bytes.fromhex("409e69f8")
+NUT_STREAM = bytes.fromhex("4e5311405bf2f9db2000")
+PACK = bytes.fromhex("000001ba2100010001800813000001")
+SOUND_AND_VIDEO = {
+    "a.wma": (WMA + ASF_DATA, ASF_STREAM + bytes.fromhex("c0ef19bc")),
+    "a.flv": (b"FLV\1\4\0\0\0\x09\0\0\0\0", b"\x09\0\0\5" + bytes(7) + b"\x17"),
+    "a.mpg": (PACK + bytes.fromhex("bb00098008130420"), PACK + b"\xe0"),
+    "a.nut": (b"nut/multimedia container\0" + NUT_STREAM + b"\1", NUT_STREAM + b"\0"),
+    "a.oga": (OGG + b"fishead\0" + OGG + b"\1vorbis", OGG + b"\x80theora"),
+    "a.rm": (b".RMF\0audio/x-pn-realaudio", b"video/x-pn-realvideo"),
+}
 
 
 def test_uploads_lose_their_position_and_keep_the_rest(tmp_path):
@@ -159,3 +175,13 @@ def test_a_damaged_file_keeps_its_size(tmp_path):
             cleaned = cleaner._clean(file)
         assert cleaned.fault or cleaned.size == len(damaged)
         assert (tmp_path / "file").stat().st_size == len(damaged)
+
+
+def test_sound_passes_unless_the_file_also_has_a_video(tmp_path):
+    with FileRig(FilePlace(tmp_path), 'defaults = "0.8"\n') as rig:
+        for name, (sound, video) in SOUND_AND_VIDEO.items():
+            assert rig.stored(sound)["size"] == len(sound), name
+            assert rig.upload(sound + video).status_code == 400, name
+        assert rig.upload(WMA).status_code == 400  # The rest of its header may declare a video.
+        for mp3 in (b"ID3\4\0\0", b"\xff\xfb\x90\0"):
+            assert rig.upload({"file": ("voice.mpeg", mp3, "video/mpeg")}).status_code == 200

@@ -1,13 +1,18 @@
 """A video loses its position and its route, and keeps its size and its frames."""
 
+import hashlib
 import io
 import random
 import struct
 from contextlib import suppress
 
 import pytest
+from helpers.clients.file_rig import FileRig
+from helpers.real.file_stores import FilePlace
 from helpers.real.located_pictures import PLACE, XMP, box
+from PIL import Image
 
+from zmqim.gateway.uploads.location import cleaner
 from zmqim.gateway.uploads.location.formats.movie import clean_movie
 from zmqim.gateway.uploads.location.work import Budget, Uncleanable
 from zmqim.gateway.uploads.picture import is_movie
@@ -16,6 +21,7 @@ FRAMES = b"frames with \xa9xyz"
 BRAND = box(b"ftyp", b"mp42", bytes(4))
 ANDROID = box(b"udta", box(b"\xa9xyz", PLACE))
 IPHONE = box(b"meta", box(b"keys", b"com.apple.quicktime.location.ISO6709"), box(b"ilst", PLACE))
+MP4_JPEG = b"mp4v esds\0\0\0\0\x03\x80\x80\x80\x1b\0\2\0\x04\x80\x80\x80\x0d\x6c"
 FIRST = len(BRAND) + 8
 
 
@@ -110,3 +116,40 @@ def test_a_damaged_video_keeps_its_size_or_is_refused():
 
 def test_photos_and_texts_are_no_movies():
     assert not any(map(is_movie, (b"\0\0\0\x18ftypheic", b"\0\0\0\x18ftypcrx ", b"The wide sea")))
+
+
+def picture(kind):
+    exif, file = Image.Exif(), io.BytesIO()
+    exif[0x8825] = {18: "secret"}
+    Image.new("RGB", (2, 2)).save(file, kind, exif=exif)
+    return file.getvalue()
+
+
+def test_covers_lose_their_location(tmp_path):
+    cover = box(b"covr", box(b"data", b"\0\0\0\x0d", bytes(4), picture("WEBP")))
+    files = (
+        (with_samples(b"vide", b"jpeg", picture("JPEG")), b"\xff\xda"),
+        (with_samples(b"vide", MP4_JPEG, picture("JPEG")), b"\xff\xda"),
+        (with_samples(b"vide", b"png ", picture("PNG")), b"IDAT"),
+        (movie(box(b"udta", cover), handler=b"soun"), b"VP8"),
+    )
+    with FileRig(FilePlace(tmp_path), remove_location=True, strict_videos=True) as rig:
+        for before, kept in files:
+            after = rig.client.get(rig.stored(before)["url"]).content
+            assert (b"secret" in before, b"secret" in after) == (True, False)
+            assert (len(after), after.count(kept)) == (len(before), before.count(kept))
+
+
+def test_a_video_with_an_uncleanable_cover_loses_its_tags_and_has_a_fault(tmp_path):
+    in_fragments = with_samples(b"vide", b"jpeg", picture("JPEG")) + box(b"moof")
+    for content in (
+        with_samples(b"vide", b"tiff", picture("PNG").replace(b"\x89PNG", b"II*\0")),
+        in_fragments,
+    ):
+        with (tmp_path / "file").open("w+b", buffering=0) as file:
+            file.write(content + ANDROID)
+            cleaned = cleaner._clean(file)
+        after = (tmp_path / "file").read_bytes()
+        assert cleaned.fault
+        assert PLACE not in after
+        assert cleaned.sha256 == hashlib.sha256(after).digest()

@@ -12,6 +12,7 @@ from zmqim.gateway.uploads.location.formats.movie import clean_movie
 from zmqim.gateway.uploads.location.formats.open_file import whole_file
 from zmqim.gateway.uploads.location.formats.pictures import clean_picture
 from zmqim.gateway.uploads.location.formats.raw_photos import clean_cr3, clean_raf
+from zmqim.gateway.uploads.location.formats.sound import SIGNS_OF_SOUND, is_only_sound
 from zmqim.gateway.uploads.location.formats.tiff import clean_tiff
 from zmqim.gateway.uploads.location.work import Budget, Uncleanable
 from zmqim.gateway.uploads.picture import Cleaned, container_of
@@ -41,10 +42,14 @@ def without_location(content: bytearray) -> memoryview:
 
 
 def _clean(file: BinaryIO) -> Cleaned:
-    """Remove the location from a file in place. Return its new size and hash, or the fault."""
+    """Remove the location from a file in place. Return its new size and hash if it may have
+    changed, and the fault if there is one."""
     fd = file.fileno()
     size = os.fstat(fd).st_size
-    container = container_of(os.pread(fd, 16, 0))
+    container = container_of(os.pread(fd, KB, 0))
+    if container in SIGNS_OF_SOUND:
+        fault = f"zmqim cannot clean the format {container.upper()}"
+        return Cleaned(0, b"", "" if is_only_sound(fd, container) else fault)
     bytes_max = CLEANED_VIDEO_BYTES_MAX if container else CLEANED_BYTES_MAX
     if size > bytes_max:
         return Cleaned(0, b"", f"it is larger than {bytes_max} bytes")
@@ -56,13 +61,18 @@ def _clean(file: BinaryIO) -> Cleaned:
 
 def _clean_on_disk(fd: int, container: str, size: int) -> Cleaned:
     """Clean a video or a raw photo without loading it into memory. Its size stays the same."""
-    with open(fd, "r+b", closefd=False) as file:
+    fault = ""
+    try:
         if container == "movie":
-            clean_movie(file, Budget())
+            with open(fd, "r+b", closefd=False) as movie:
+                clean_movie(movie, Budget())
         else:
             _CLEANERS_ON_DISK[container](whole_file(fd))
+    except Uncleanable as error:  # A partly cleaned video may be stored, so it needs its new hash.
+        fault = str(error)
+    with open(fd, "rb", closefd=False) as file:
         file.seek(0)
-        return Cleaned(size, hashlib.file_digest(file, "sha256").digest())
+        return Cleaned(size, hashlib.file_digest(file, "sha256").digest(), fault)
 
 
 def _clean_picture(file: BinaryIO) -> Cleaned:

@@ -10,6 +10,7 @@ from typing import Final
 import msgspec
 
 from zmqim.gateway.uploads.child import Child
+from zmqim.gateway.uploads.location.formats.sound import SIGNS_OF_SOUND
 from zmqim.gateway.uploads.picture import Cleaned, Failure, container_of, format_of
 from zmqim.gateway.uploads.spool import Spool
 from zmqim.topology.behaviours import Behaviours
@@ -27,8 +28,10 @@ _VIDEO_NAME: Final = re.compile(
     r"|mxf|rm|rmvb|dv|ivf|obu|h?26[456]|hevc|y4m|dav|r3d|braw|insv|lrv)\Z",
     re.IGNORECASE,
 )
-_NO_VIDEO: Final = re.compile(rb"OggS\0|[^\0-\x08\x0e-\x1a]*\Z")
-"""Browsers also declare Ogg with only sound as a video, and text such as TypeScript (.ts)."""
+_NO_VIDEO: Final = re.compile(
+    rb"OggS\0|ID3|\xff[\xe2-\xfd]|RIFF(?s:....)WAVE|fLaC|#!AMR|\.ra\xfd|[^\0-\x08\x0e-\x1a]*\Z"
+)
+"""Browsers also declare sound as a video, such as an MP3 named .mpeg, and TypeScript (.ts)."""
 
 
 def may_keep_location(spool: Spool, settings: FileSettings, behaviours: Behaviours) -> bool:
@@ -55,7 +58,7 @@ class LocationRemover(Child[Cleaned]):
         if the child is too busy, hangs or fails. After None or a `fault`, the spool may still have
         a location. The file's name and its declared type reveal a video of an unknown format."""
         container = container_of(spool.head)
-        if container in _WITHOUT_CLEANER:
+        if container in _WITHOUT_CLEANER and container not in SIGNS_OF_SOUND:
             return Cleaned(0, b"", f"zmqim cannot clean the format {container.upper()}")
         kind = container or format_of(spool.head)
         is_called_video = given_type.lower().startswith("video/") or _VIDEO_NAME.search(name)
@@ -64,6 +67,6 @@ class LocationRemover(Child[Cleaned]):
         if kind in ("", "bmp"):  # A BMP has no field for a location.
             return Cleaned(spool.size, spool.sha256)
         cleaned = await self.answer_for(spool.file, uid)
-        if cleaned is not None and not cleaned.fault:
+        if cleaned is not None and cleaned.sha256:
             spool.note_change(cleaned.size, cleaned.sha256)
         return cleaned

@@ -12,13 +12,13 @@ from collections.abc import Iterator
 from typing import Final
 
 from zmqim.gateway.uploads.location.formats.open_file import OpenFile
-from zmqim.gateway.uploads.location.formats.pictures import clean_cover
-from zmqim.gateway.uploads.location.formats.tiff import clean_preview, keep_harmless_entries
+from zmqim.gateway.uploads.location.formats.pictures import clean_cover, clean_frame
 from zmqim.gateway.uploads.location.work import Uncleanable, has_coordinates
-from zmqim.gateway.uploads.picture import container_of, format_of
 
 _SEGMENT: Final = 0x18538067
 _CLUSTER: Final = 0x1F43B675
+_INFO: Final = 0x1549A966
+_TITLE: Final = 0x7BA9
 _TRACKS: Final = 0x1654AE6B
 _TAGS: Final = 0x1254C367
 _ATTACHMENTS: Final = 0x1941A469
@@ -65,6 +65,8 @@ def clean_matroska(file: OpenFile) -> None:
         body, offset = file.part(start, size), start + size
         if kind == _TRACKS:
             types.update(_tracks_to_clean(body))
+        elif kind == _INFO:
+            _clean_title(body)
         elif kind == _TAGS:
             _clean_tags(body)
         elif kind == _ATTACHMENTS:
@@ -135,6 +137,14 @@ def _clean_attachments(attachments: OpenFile) -> None:
                     field.erase(0, field.size)
 
 
+def _clean_title(info: OpenFile) -> None:
+    """Erase a title with coordinates. Players show it as a tag, but it is not among the tags."""
+    for kind, field in _children(info):
+        if kind == _TITLE and has_coordinates(field.read(0, field.size)):
+            _drop_checksum(info)
+            field.erase(0, field.size)
+
+
 def _clean_tags(tags: OpenFile) -> None:
     """Erase all tags if any of them has a position."""
     content = tags.read(0, tags.size)
@@ -153,17 +163,6 @@ def _clean_block(block: OpenFile, types: dict[int, int]) -> None:
     kind = types.get(int.from_bytes(head[:length]) & ((1 << 7 * length) - 1))
     sample = block.part(length + 3, block.size)  # The time and the flags follow the track.
     if kind == _PICTURES:
-        _clean_frame(sample)
+        clean_frame(sample)
     elif kind == _DATA or (kind == _SUBTITLES and has_coordinates(sample.read(0, sample.size))):
         sample.erase(0, sample.size)
-
-
-def _clean_frame(frame: OpenFile) -> None:
-    """Clean a frame that is a picture file. Raise `Uncleanable` for a TIFF or JPEG 2000 file."""
-    head = frame.read(0, _HEADER_BYTES)
-    if format_of(head) == "jpeg":
-        clean_preview(frame, 0, keep_harmless_entries)
-    elif format_of(head) in ("png", "webp"):
-        frame.bulk(0, frame.size).clean_with(clean_cover)
-    elif container_of(head) in ("tiff", "jp2"):
-        raise Uncleanable

@@ -1,7 +1,8 @@
 """Cleans an MP4, QuickTime or 3GP file. It can be large, so it stays on the disk.
 
 Phones write one position into `udta` or `meta`. Action cameras and drones write their whole route
-into a track of data or of subtitles. The cleaner never reads the samples of pictures and sound.
+into a track of data or of subtitles. A cover can be a track of picture files. The cleaner never
+reads other samples of pictures, or those of sound.
 """
 
 from __future__ import annotations
@@ -13,7 +14,8 @@ from collections.abc import Iterator
 from typing import BinaryIO, Final
 
 from zmqim.gateway.uploads.location.formats.boxes import Box, boxes_in
-from zmqim.gateway.uploads.location.formats.pictures import clean_cover
+from zmqim.gateway.uploads.location.formats.open_file import whole_file
+from zmqim.gateway.uploads.location.formats.pictures import clean_cover, clean_frame
 from zmqim.gateway.uploads.location.work import Budget, Uncleanable, has_coordinates
 from zmqim.limits import MB
 
@@ -31,13 +33,19 @@ _PICTURES: Final = (b"vide", b"auxv", b"pict")
 _PLAYED_TRACKS: Final = (*_PICTURES, b"soun", b"tmcd", b"hint", b"sdsm", b"odsm", b"clcp", b"subp")
 _SUBTITLES: Final = (b"text", b"sbtl", b"subt")
 _POSITION: Final = re.compile(rb"\xa9xyz|loci\0|\.location|GPS[A-Z][a-z]")
-_COVER: Final = re.compile(rb"data\0\0\0.\0{4}(?=\xff\xd8\xff|\x89PNG)", re.DOTALL)
+_PICTURE_CODECS: Final = re.compile(
+    rb"jpeg|png |gif |tiff|mjp2|esds\0{4}\x03\x80{0,3}.{4}\x04\x80{0,3}.[\x6c-\x6e]", re.DOTALL
+)
+"""Describes a track of picture files. MP4 has numbers in `esds` for JPEG, PNG and JPEG 2000."""
+_COVER: Final = re.compile(
+    rb"data\0\0\0.\0{4}(?=\xff\xd8\xff|\x89PNG|GIF8[79]a|RIFF....WEBP|II\*\0|MM\0\*)", re.DOTALL
+)
 """The header of a tag's value that is a picture. The size of its box stands before it."""
 
 
 def clean_movie(file: BinaryIO, budget: Budget) -> None:
     """Remove the location from a file in place, keeping its size. After `Uncleanable`, the file is
-    unchanged."""
+    unchanged, unless the fault is in a track of picture files."""
     try:
         _Cleaner(file, budget).clean()
     except struct.error:
@@ -57,6 +65,7 @@ class _Cleaner:
         self._erased: list[tuple[int, int]] = []
         self._freed: list[Box] = []
         self._covers: list[tuple[int, bytearray]] = []
+        self._picture_tables: list[Box] = []
 
     def clean(self) -> None:
         """Plan the changes for all tracks and boxes, and then write them. A file without `moov`,
@@ -80,6 +89,17 @@ class _Cleaner:
                     self._clean_samples(handler, table)
         self._clean_children(self._root, is_sound=handlers.isdisjoint(_PICTURES))
         self._write()
+        self._clean_frames()
+
+    def _clean_frames(self) -> None:
+        """Clean the tracks of picture files. They can be too large to plan their changes."""
+        self._file.flush()
+        for table in self._picture_tables:
+            if any(one.kind == b"moof" for one in self._top):
+                raise Uncleanable("it has a track of pictures in fragments")
+            file = whole_file(self._file.fileno())._replace(budget=self._budget)
+            for start, end in self._chunks(table, by_sample=True):
+                clean_frame(file.part(start, end - start))
 
     def _clean_samples(self, handler: bytes, table: Box) -> None:
         """Plan to erase the samples of a data track, and the subtitles that have coordinates.
@@ -87,6 +107,8 @@ class _Cleaner:
         (`moof`) are not in this table, so a data track with fragments raises `Uncleanable`."""
         if handler in _PLAYED_TRACKS:
             self._check_samples_stay(table)
+            if handler in _PICTURES and _PICTURE_CODECS.search(self._content(table, b"stsd")):
+                self._picture_tables.append(table)
         elif handler in _SUBTITLES:
             for start, end in self._chunks(table):
                 if has_coordinates(self._metadata(start, end)):
@@ -114,8 +136,8 @@ class _Cleaner:
             return _numbers_in(wide[4:], "Q")
         return _numbers_in(self._content(table, b"stco")[4:])
 
-    def _chunks(self, table: Box) -> Iterator[tuple[int, int]]:
-        """Yield the start and the end of each chunk, a run of a track's samples.
+    def _chunks(self, table: Box, *, by_sample: bool = False) -> Iterator[tuple[int, int]]:
+        """Yield the start and the end of each chunk, a run of a track's samples, or of each sample.
 
         `stsz` has one size for all samples, or 0 and the size of each. `stsc` has the number of
         samples per chunk, valid from a given chunk on.
@@ -128,11 +150,14 @@ class _Cleaner:
         count_from_chunk = dict(zip(runs[::3], runs[1::3], strict=True))
         sample = count = 0
         for chunk, start in enumerate(self._chunk_offsets(table), 1):
-            self._budget.spend(steps=4)
             count = count_from_chunk.get(chunk, count)
-            size = same_size * count or sum(sizes[sample : sample + count])
-            sample += count
-            yield min(start, self._root.end), min(start + size, self._root.end)
+            parts, per_part = (count, 1) if by_sample else (1, count)
+            self._budget.spend(steps=3 + parts)
+            end = start
+            for _ in range(parts):
+                size = same_size * per_part or sum(sizes[sample : sample + per_part])
+                sample, end = sample + per_part, end + size
+                yield min(end - size, self._root.end), min(end, self._root.end)
 
     def _clean_children(self, parent: Box, *, is_sound: bool) -> None:
         """Plan to erase the boxes under `parent` that a player does not need. `_PLAYED` lists the

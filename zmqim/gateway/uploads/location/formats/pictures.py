@@ -1,4 +1,4 @@
-"""Chooses the cleaner of a picture in the memory: an upload, or the cover of another file."""
+"""Chooses the cleaner of a picture: an upload, the cover of another file, or a video's frame."""
 
 from __future__ import annotations
 
@@ -9,10 +9,12 @@ from typing import Final
 from zmqim.gateway.uploads.location.formats.gif import clean_gif
 from zmqim.gateway.uploads.location.formats.heif import clean_heif
 from zmqim.gateway.uploads.location.formats.jpeg import clean_jpeg
+from zmqim.gateway.uploads.location.formats.open_file import OpenFile
 from zmqim.gateway.uploads.location.formats.png import clean_png
+from zmqim.gateway.uploads.location.formats.tiff import clean_preview, keep_harmless_entries
 from zmqim.gateway.uploads.location.formats.webp import clean_webp
 from zmqim.gateway.uploads.location.work import Budget, Uncleanable, erase
-from zmqim.gateway.uploads.picture import format_of
+from zmqim.gateway.uploads.picture import container_of, format_of
 
 _CLEANERS: Final[dict[str, Callable[[memoryview, Budget], int]]] = {
     "jpeg": clean_jpeg,
@@ -40,3 +42,14 @@ def clean_cover(picture: memoryview, budget: Budget) -> None:
     except Uncleanable:
         size = 0
     erase(picture[size:])
+
+
+def clean_frame(frame: OpenFile) -> None:
+    """Clean a frame that is a picture file. Raise `Uncleanable` for a TIFF or JPEG 2000 file."""
+    head = frame.read(0, _HEAD_BYTES)
+    if format_of(head) == "jpeg":
+        clean_preview(frame, 0, keep_harmless_entries)
+    elif format_of(head) in ("png", "webp", "gif"):
+        frame.bulk(0, frame.size).clean_with(clean_cover)
+    elif container_of(head) in ("tiff", "jp2"):
+        raise Uncleanable
