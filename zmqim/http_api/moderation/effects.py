@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from zmqim.chat.features.audit.model import Action
+from zmqim.chat.features.rooms.model import ROOM_TYPE
 
 _OF_CALL: Final = {
     "/room/unban": "unban",
@@ -24,10 +25,13 @@ _OF_FLAG: Final = {
     "send_ban": ("unmute", "mute"),
     "seconds": ("unmute", "mute"),
     "disband": ("reopen", "disband"),
+}
+"""For each field of a request, the effects of 0 and of any other value."""
+_OF_ROOM_FLAG: Final = _OF_FLAG | {
     "open": ("close_room", "open_room"),
     "watch_without_token": ("exclude_guests", "admit_guests"),
 }
-"""For each field of a request, the effects of 0 and of any other value."""
+"""The same for a live room. Other channels and users ignore these two fields."""
 
 
 def effects_of(
@@ -35,7 +39,8 @@ def effects_of(
 ) -> list[str]:
     """Return the effects of an entry. `before` has the channel's or user's earlier flags, if the
     entry has recorded them."""
-    flags = {name: bool(details[name]) for name in _OF_FLAG if name in details}
+    known = _OF_ROOM_FLAG if action.channel_type == ROOM_TYPE else _OF_FLAG
+    flags = {name: bool(details[name]) for name in known if name in details}
     if not flags:
         effect = _OF_CALL.get(action.call, action.name)
         return [effect, "delete"] if details.get("recall") else [effect]
@@ -48,4 +53,4 @@ def effects_of(
         flags = changed or {name: on for name, on in flags.items() if on}
     if not flags:
         return ["configure" if before else "lift_all"]
-    return [_OF_FLAG[name][on] for name, on in flags.items()]
+    return [known[name][on] for name, on in flags.items()]
