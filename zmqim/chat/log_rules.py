@@ -184,6 +184,9 @@ class LogRules:
 
     late_logouts_keep_their_time: bool = _since(V0_9)
     """A leader keeps the time of a `LogOut` that has one, so later logins keep their JWTs."""
+    plans_can_be_large: bool = _since(V0_9)
+    """A gateway may fill a plan of reminders up to WAITING_CONVERSATIONS_MAX. Only leaders check
+    the size, so all replicas apply a plan alike."""
 
 
 def rules_of(log_version: int) -> LogRules:

@@ -53,7 +53,7 @@ FLAGS_BY_LOG_VERSION = {
         read_marks_name_stream_ends replies_can_mention_all roles_list_banned_heirs
         routers_can_query_recipients streams_end_with_expired_message
     """,
-    9: "late_logouts_keep_their_time",
+    9: "late_logouts_keep_their_time plans_can_be_large",
 }
 FLAGS = {one.name for one in fields(LogRules)} - {"log_version"}
 

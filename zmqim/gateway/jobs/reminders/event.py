@@ -65,8 +65,9 @@ and exactly one webhook that lists it.
 An event has up to {REMINDED_CONVERSATIONS_MAX} conversations, each with up to
 {REMINDED_MESSAGES_MAX} of its newest unread messages. Further conversations follow `after_seconds`
 later. Up to {WAITING_CONVERSATIONS_MAX} conversations of a user can wait, and the metric
-`zmqim_gateway_reminders_skipped_total` counts further ones. `text` is plain text, so escape it in
-HTML. An id in `title` or `from_name` lacks the prefix of the user's tenant.
+`zmqim_gateway_reminders_skipped_total` counts further ones. While a rollback to 0.8 is possible,
+only 100 can wait. `text` is plain text, so escape it in HTML. An id in `title` or `from_name` lacks
+the prefix of the user's tenant.
 
 **Who is reminded.** The unread messages decide, whether or not the user is online. `after_seconds`
 counts from the oldest unread message.

@@ -14,7 +14,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection
 from dataclasses import dataclass, field
-from functools import partial
 from typing import Final
 
 from zmqim.chat.channels import members_channel, named_in
@@ -237,9 +236,9 @@ class Planner:
         """Add the conversations with unread messages to a user's stored plan. Return False if the
         partition does not answer."""
         now_ms, after_ms = self._tools.wall_ms(), self._reads.after_ms
-        rule = partial(plans.with_waiting, found=found, now_ms=now_ms, after_ms=after_ms)
         try:
-            stored = await self._reads.change(uid, plan, rule)
+            args = found, now_ms, after_ms, await self._reads.may_be_large(uid)
+            stored = await self._reads.change(uid, plan, lambda old: plans.with_waiting(old, *args))
         except Unanswered:
             return False
         self._tools.port.count("reminders_skipped", plans.skipped_count(stored, found))

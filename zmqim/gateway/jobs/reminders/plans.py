@@ -37,6 +37,9 @@ REMINDER_RETRY_MS_MAX: Final = 600_000
 _RETRY_MS_MIN: Final = 1_000
 _SKEW_MS: Final = 60_000
 """A message that is further in the future has the timestamp of a wrong clock, and counts as old."""
+_WAITING_IN_0_8: Final = 100
+"""Fallback for 0.8: the number of conversations that its gateways let wait. Its leaders accept
+twice as many, which leaves room for claimed conversations that wait again."""
 
 
 class Found(NamedTuple):
@@ -57,12 +60,18 @@ def calls_for_reminder(missed: Missed, reminded: Sequence[Reminded]) -> bool:
     return missed.last_ms >= reminded[0].ms + REMIND_AGAIN_MS
 
 
-def with_waiting(plan: Plan, found: Sequence[Found], now_ms: int, after_ms: int) -> Plan | None:
+def with_waiting(
+    plan: Plan, found: Sequence[Found], now_ms: int, after_ms: int, may_be_large: bool = True
+) -> Plan | None:
     """Add a waiting span for each found conversation. Each is due `after_ms` after its oldest
     unread message. While a reminder is under way (`plan.leaving`), the plan keeps that reminder and
     its due time. Skip the new conversations that do not fit into the plan."""
     spans = [_waiting(one, min(one.missed.first_ms, now_ms) + after_ms) for one in found]
     waiting = _merged(plan.waiting, spans)
+    if not may_be_large:
+        # Fallback for 0.8: it can neither change nor send a larger plan, even after a rollback.
+        room = min(_WAITING_IN_0_8, 2 * _WAITING_IN_0_8 - len(plan.leaving))
+        del waiting[max(room, len(plan.waiting)) :]
     while len(waiting) > len(plan.waiting) and not _fits(waiting + plan.leaving):
         waiting.pop()
     if waiting == plan.waiting:

@@ -26,6 +26,8 @@ from zmqim.chat.features.reminders.model import (
     ReminderSpan,
     UserPlan,
 )
+from zmqim.chat.features.users.model import UserQuery
+from zmqim.chat.log_rules import rules_of
 from zmqim.chat.reading.recipients import chat_rings_for
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
 from zmqim.gateway.jobs.reminders.plans import Found, calls_for_reminder
@@ -56,6 +58,16 @@ class ReminderReads(Reads):
         self.members_max = topology.reminders.members_max
         self.after_ms = topology.reminders.after_seconds * 1_000
         self._deleting_marks_read = topology.chat.deleting_marks_read
+        self._may_be_large = False
+
+    async def may_be_large(self, uid: str) -> bool:
+        """Return True if the user's plan may be larger than in 0.8."""
+        # Fallback for 0.8: once any partition has a later log version, all processes are upgraded
+        # and no rollback is possible. So True is final.
+        if not self._may_be_large:
+            row = answered(await self.try_read(UserQuery(uid, 0, with_log_version=True)))
+            self._may_be_large |= rules_of(row.log_version).plans_can_be_large
+        return self._may_be_large
 
     async def plan(self, uid: str) -> Plan:
         """Return the user's stored plan."""

@@ -37,7 +37,7 @@ from zmqim.gateway.jobs.reminders.sender import Sender
 from zmqim.gateway.jobs.reminders.tools import Tools
 from zmqim.gateway.webhooks.recipients import Unanswered
 from zmqim.node.changes.change_descriptions import plan_of
-from zmqim.releases import V0_8
+from zmqim.releases import V0_8, V0_9
 from zmqim.topology import parse
 
 HOOK = '{ url = "webhook://127.0.0.1:9/", name = "mail", signed = false, events = ["user.unread"] }'
@@ -264,6 +264,7 @@ def test_a_busy_shop_hears_of_each_conversation_up_to_the_bound(monkeypatch):
     count = REMINDER_ITEMS_MAX + 5
     monkeypatch.setattr(plans, "WAITING_CONVERSATIONS_MAX", count)
     rig = ReminderRig()
+    rig.port.partition.apply(RaiseVersion(V0_9.log_version))
     for number in range(count + 2):
         rig.say("hello", f"buyer-{number}", channel={"channel_id": "bob", "channel_type": 1})
     assert rig.port.counters()["reminders_skipped"] == 2
@@ -271,6 +272,31 @@ def test_a_busy_shop_hears_of_each_conversation_up_to_the_bound(monkeypatch):
     while rig.wait_and_send():
         told += [one["channel_id"] for one in rig.posts[0]["conversations"]]
     assert sorted(told) == sorted(f"buyer-{number}" for number in range(count))
+
+
+def test_a_plan_outgrows_the_bound_of_0_8_only_after_the_upgrade():
+    rig, shop = ReminderRig(), {"channel_id": "bob", "channel_type": 1}
+    tools = rig._tools()
+    rig._tools = lambda: tools  # The gateway must notice the upgrade without a restart.
+    for number in range(102):
+        rig.say("hello", f"buyer-{number}", channel=shop)
+    assert len(asyncio.run(tools.reads.plan("bob")).waiting) == 100
+    rig.port.partition.apply(RaiseVersion(V0_9.log_version))
+    rig.say("hello again", "buyer-101", channel=shop)
+    assert len(asyncio.run(tools.reads.plan("bob")).waiting) == 101
+    assert rig.port.counters()["reminders_skipped"] == 2
+
+
+def test_0_8_accepts_each_step_of_a_plan_while_conversations_keep_coming():
+    plan, sizes = Plan(), []
+    for turn in range(4):
+        spans = [ReminderSpan(2, f"{turn}-{number}", 1, 1, 0) for number in range(300)]
+        found = [plans.Found(one, Missed(1, 1)) for one in spans]
+        plan = plans.with_waiting(plan, found, 0, 1, may_be_large=False) or plan
+        sizes.append(len(plan.waiting + plan.leaving))
+        claimed = [plans.Found(one, Missed(1, 1)) for one in plan.leaving]
+        plan = plans.claimed(plans.ended(plans.fixed(plan, claimed, 9, 1)), "id")
+    assert sizes == [100, 200, 200, 200]
 
 
 def test_long_channel_ids_never_make_a_plan_that_its_partition_rejects():
