@@ -123,14 +123,14 @@ class FileSettings:
     - MP4, MOV, 3GP and M4A lose XMP, unknown blocks, the data tracks of action cameras, and
       subtitles with coordinates. A video loses all its tags, and audio only if they have a
       position. The size, frames, sound, rotation and time stay. So does a position that a dashboard
-      camera writes into or between the frames.
-    - WebM and MKV lose the same tracks and subtitles, and their tags if these have a position. Of
-      the attachments, only fonts and cleaned pictures stay.
+      camera writes into or between the frames. Covers are cleaned, even if they are a track.
+    - WebM and MKV lose the same tracks and subtitles, and their tags and title if these have a
+      position. Of the attachments, only fonts and cleaned pictures stay.
     - zmqim cannot clean the pictures X3F, MRW, CRW and JPEG 2000, or the videos AVI, MTS, MXF, Ogg,
-      FLV, ASF (WMV, and also WMA), MPEG, RealMedia, NUT, DV, WTV and GXF. zmqim tells the format by
-      a file's first bytes. A binary file of another format counts as such a video if its declared
-      type or its name says so, even if it is encrypted. All other files stay unchanged, and so does
-      Ogg with only sound.
+      FLV, WMV, MPEG, RealMedia, NUT, DV, WTV and GXF. zmqim tells the format by a file's first
+      bytes. A binary file of another format counts as such a video if its declared type or its name
+      says so, even if it is encrypted. All other files stay unchanged. So do WMA, and Ogg, FLV,
+      MPEG, RealMedia and NUT with only sound.
 
     A picture that cannot be cleaned gets status 400. For videos, see `strict_videos`. To send a
     file unchanged, put it into a ZIP file.
