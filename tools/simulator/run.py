@@ -918,16 +918,9 @@ class Simulation:
         found = [f"{client.name}" for client in self._present() if not client.is_synced]
         for client in self._present():
             found += [sending.client_msg_no for sending in client.waiting]
-        if self.list_keeper is not None:
-            found += self.list_keeper.waiting
-        if self.uploaders is not None:
-            found += self.uploaders.calls.waiting
-        if self.reporters is not None:
-            found += self.reporters.calls.waiting
-        if self.discussers is not None:
-            found += self.discussers.calls.waiting
-        for caller in self.callers:
-            found += caller.waiting
+        users = self.list_keeper, self.uploaders, self.reporters, self.discussers, *self.callers
+        for user in filter(None, users):
+            found += user.waiting
         return found + self.backend.waiting + self._audience_waiting()
 
     def _audience_waiting(self) -> list[str]:

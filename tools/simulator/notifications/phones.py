@@ -19,7 +19,8 @@ from tools.simulator.checks.history import History, Phone
 from tools.simulator.cluster.nodes import GatewayNode
 from tools.simulator.notifications.plugin import SimulatedPlugin
 from tools.simulator.plan import Plan
-from tools.simulator.users.calls import Call, Calls, Steps, handling, partition_calls, writing
+from tools.simulator.users.api_user import ApiUser
+from tools.simulator.users.calls import Call, Steps, handling, partition_calls, writing
 from tools.simulator.world import MS, SECOND, World
 from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.codes import ChannelType, EventType, MessageFlag
@@ -61,18 +62,14 @@ def committing(operation: Operation) -> Generator[Call | int, Result | None, Res
     return (yield from writing(key, lambda: operation))
 
 
-class Phones:
+class Phones(ApiUser):
     """The users, their services, and the notifier of each gateway."""
 
     def __init__(
         self, world: World, history: History, gateways: Sequence[GatewayNode], plan: Plan
     ) -> None:
-        self.calls = Calls(world, gateways)
-        self.is_quiet = False
+        super().__init__(world, history, gateways)
         self._count = plan.phones
-        self._world = world
-        self._history = history
-        self._random = world.fork()
         self._partitions = gateways[0].topology.partitions
         self._away_until = dict.fromkeys(SERVICES, 0)
         settings = NotificationSettings(replace_recalled=True)

@@ -9,7 +9,7 @@ from typing import Annotated
 
 from msgspec import Meta, Struct
 
-from zmqim.base.formats.json_reader import AMOUNT
+from zmqim.base.formats.json_reader import AMOUNT, JsonObject
 from zmqim.limits import (
     HTTP_LIST_MAX,
 )
@@ -53,6 +53,23 @@ LoginUid = Annotated[
 def about(description: str) -> Meta:
     """Return the description of a field, for `Annotated[int, about("…")]`."""
     return Meta(description=description)
+
+
+HiddenTo = Annotated[int, about("The user has hidden the messages up to this sequence number.")]
+
+
+class InChannel(JsonObject):
+    """Base of the requests that begin with their channel."""
+
+    channel_id: Text
+    channel_type: TypeNumber
+
+
+class OfChannel(Struct):
+    """Base of the rows of a response that begin with their channel."""
+
+    channel_id: str
+    channel_type: int
 
 
 class Ok(Struct):

@@ -44,6 +44,8 @@ from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.schemas import (
     ChannelId,
     Flag,
+    HiddenTo,
+    OfChannel,
     Ok,
     OptionalText,
     Text,
@@ -130,11 +132,9 @@ def _own_threads(badges: ThreadBadges) -> OwnThreads:
     return OwnThreads(badges.followed, badges.unread, badges.mentioned, read, expires_at or UNSET)
 
 
-class OverviewRow(Struct, kw_only=True):
+class OverviewRow(OfChannel, kw_only=True):
     """One conversation, with all that a list shows."""
 
-    channel_id: str
-    channel_type: int
     active_at: Annotated[
         int, about("Time of the last message or of the join, in Unix milliseconds.")
     ]
@@ -142,9 +142,7 @@ class OverviewRow(Struct, kw_only=True):
     marked_seq: Annotated[
         int, about("The user's read mark if a later own message has passed it, or 0.")
     ]
-    deleted_to_seq: Annotated[
-        int, about("The user has hidden the messages up to this sequence number.")
-    ]
+    deleted_to_seq: HiddenTo
     unread: int
     last_msg_seq: Annotated[int, about("Sequence number of the newest message, or 0.")]
     last_message: Annotated[
@@ -186,23 +184,17 @@ class OverviewRow(Struct, kw_only=True):
     tag: Annotated[str | UnsetType, about("With `since`: changes whenever the row does.")] = UNSET
 
 
-class UnchangedRow(Struct):
+class UnchangedRow(OfChannel):
     """A conversation without a new message, change or read mark. Read it with `channels` if your
     row has another `tag`, as after a new title."""
 
-    channel_id: str
-    channel_type: int
     tag: Annotated[str, about("The `tag` of the row.")]
 
 
-class DeletedRow(Struct):
+class DeletedRow(OfChannel):
     """A conversation that the user has deleted, and that has had no message since."""
 
-    channel_id: str
-    channel_type: int
-    deleted_to_seq: Annotated[
-        int, about("The user has hidden the messages up to this sequence number.")
-    ]
+    deleted_to_seq: HiddenTo
 
 
 class Overview(Struct):

@@ -5,15 +5,20 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from msgspec import Struct
-
 from zmqim.base.formats.json_reader import JsonObject
 from zmqim.chat.features.postponed.model import Postpone, PostponedQuery
 from zmqim.gateway.partitions.client import request_id
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
 from zmqim.http_api.calls.example import DONE, SEEN_BY_ALICE, TEAM, Example
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.calls.schemas import Ok, SequenceNumber, Text, TypeNumber, about
+from zmqim.http_api.calls.schemas import (
+    OfChannel,
+    Ok,
+    SequenceNumber,
+    Text,
+    TypeNumber,
+    about,
+)
 from zmqim.http_api.conversations.schemas import ActingUid
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.scopes import Right, Scope
@@ -36,11 +41,9 @@ class PostponedRequest(JsonObject):
     login_uid: ActingUid
 
 
-class PostponedRow(Struct):
+class PostponedRow(OfChannel):
     """The place of a postponed message."""
 
-    channel_id: str
-    channel_type: int
     message_seq: int
 
 

@@ -6,12 +6,17 @@ from typing import Annotated, Final
 
 from msgspec import Meta, Struct
 
-from zmqim.base.formats.json_reader import JsonObject
 from zmqim.chat.features.history.rows import is_id_before
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.calls.schemas import LoginUid, MessageId, OptionalText, Text, TypeNumber, about
+from zmqim.http_api.calls.schemas import (
+    InChannel,
+    LoginUid,
+    MessageId,
+    OptionalText,
+    about,
+)
 from zmqim.http_api.conversations.positions import positions_of_members
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.partitions.undeleted import undeleted_message
@@ -24,11 +29,9 @@ READERS_PAGE_MAX: Final = 10_000
 cursor. Topic: conversations."""
 
 
-class ReceiptsRequest(JsonObject):
+class ReceiptsRequest(InChannel):
     """Body of /message/receipts."""
 
-    channel_id: Text
-    channel_type: TypeNumber
     message_id: MessageId
     login_uid: LoginUid = ""
     cursor: Annotated[OptionalText, about("`next_cursor` of the previous page.")] = ""

@@ -10,7 +10,15 @@ from msgspec import Meta, Struct
 
 from zmqim.base.formats.json_reader import AMOUNT, JsonObject
 from zmqim.gateway.stored_message import EditCount, StoredMessage
-from zmqim.http_api.calls.schemas import Flag, SequenceNumber, Text, TypeNumber, about
+from zmqim.http_api.calls.schemas import (
+    Flag,
+    HiddenTo,
+    OfChannel,
+    SequenceNumber,
+    Text,
+    TypeNumber,
+    about,
+)
 from zmqim.http_api.channels.schemas import ChannelKey
 from zmqim.limits import COMMANDS_SHOWN_MAX, CONVERSATIONS_SHOWN_MAX
 
@@ -100,11 +108,9 @@ class RecentMessagesRequest(JsonObject):
     ] = False
 
 
-class RecentMessages(Struct):
+class RecentMessages(OfChannel):
     """Messages of one channel."""
 
-    channel_id: str
-    channel_type: int
     messages: Annotated[
         list[StoredMessage], about("The messages, in the order that `order_by_last` selects.")
     ]
@@ -113,35 +119,31 @@ class RecentMessages(Struct):
     ]
 
 
-class ClearUnreadRequest(JsonObject):
-    """Body of /conversations/clearUnread."""
-
+class _OfConversation(JsonObject):
     uid: Text
     channel_id: Text
     channel_type: TypeNumber
+
+
+class ClearUnreadRequest(_OfConversation):
+    """Body of /conversations/clearUnread."""
+
     message_seq: Annotated[
         SequenceNumber, about("Sequence number of the last read message. 0: the newest.")
     ] = 0
 
 
-class SetUnreadRequest(JsonObject):
+class SetUnreadRequest(_OfConversation):
     """Body of /conversations/setUnread."""
 
-    uid: Text
-    channel_id: Text
-    channel_type: TypeNumber
     unread: Annotated[
         int, Meta(ge=0, le=1_000_000, extra=AMOUNT), about("The unread count to show.")
     ] = 0
     message_seq: _Unused = 0
 
 
-class DeleteConversationRequest(JsonObject):
+class DeleteConversationRequest(_OfConversation):
     """Body of /conversations/delete."""
-
-    uid: Text
-    channel_id: Text
-    channel_type: TypeNumber
 
 
 class CommandsRequest(JsonObject):
@@ -165,12 +167,8 @@ class CommandsAckRequest(JsonObject):
     ]
 
 
-class CommandChannelRequest(JsonObject):
+class CommandChannelRequest(_OfConversation):
     """Body of /message/cmd/bind and /message/cmd/unbind."""
-
-    uid: Text
-    channel_id: Text
-    channel_type: TypeNumber
 
 
 class ConversationListRequest(JsonObject):
@@ -219,16 +217,12 @@ class LastMessage(Struct, omit_defaults=True):
     revoke: int = 0
 
 
-class ListedConversation(Struct, omit_defaults=True):
+class ListedConversation(OfChannel, omit_defaults=True):
     """One conversation in the format of /conversation/list."""
 
-    channel_id: str
-    channel_type: int
     active_at: Annotated[int, about("Time of the last message, in Unix milliseconds.")]
     read_seq: Annotated[int, about("Sequence number up to which nothing is unread.")]
-    deleted_to_seq: Annotated[
-        int, about("The user has hidden the messages up to this sequence number.")
-    ]
+    deleted_to_seq: HiddenTo
     unread: int
     last_message: Annotated[
         LastMessage | None, about("The newest message. Null if it has expired or is too large.")

@@ -12,11 +12,12 @@ from zmqim.gateway.rooms.event_schemas import RoomPerson
 from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.calls.schemas import (
     Flag,
+    InChannel,
     MessageId,
+    OfChannel,
     OptionalText,
     SequenceNumber,
     Text,
-    TypeNumber,
     Uids,
     about,
 )
@@ -144,11 +145,9 @@ class SendAnswer(Struct):
     status: int = 200
 
 
-class SyncItem(JsonObject):
+class SyncItem(InChannel):
     """The wanted page of one channel."""
 
-    channel_id: Text
-    channel_type: TypeNumber
     start_message_seq: SequenceNumber = 0
     end_message_seq: SequenceNumber = 0
     limit: Annotated[
@@ -182,18 +181,16 @@ class SyncBatchRequest(JsonObject):
     ]
 
 
-class MessagesRequest(JsonObject):
+_Sequences = Annotated[list[SequenceNumber], Meta(max_length=MESSAGES_BY_MAX)]
+_MessageIds = Annotated[list[MessageId], Meta(max_length=MESSAGES_BY_MAX)]
+
+
+class MessagesRequest(InChannel):
     """Body of /messages."""
 
-    channel_id: Text
-    channel_type: TypeNumber
     login_uid: OptionalText = ""
-    message_seqs: Annotated[list[SequenceNumber], Meta(max_length=MESSAGES_BY_MAX)] = field(
-        default_factory=list
-    )
-    message_ids: Annotated[list[MessageId], Meta(max_length=MESSAGES_BY_MAX)] = field(
-        default_factory=list
-    )
+    message_seqs: _Sequences = field(default_factory=list)
+    message_ids: _MessageIds = field(default_factory=list)
     client_msg_nos: Annotated[
         list[Text],
         Meta(max_length=MESSAGES_BY_MAX),
@@ -201,34 +198,24 @@ class MessagesRequest(JsonObject):
     ] = field(default_factory=list)
 
 
-class MessageDeleteRequest(JsonObject):
+class MessageDeleteRequest(InChannel):
     """Body of /message/delete. It needs `message_seqs`, `message_ids` or both."""
 
-    channel_id: Text
-    channel_type: TypeNumber
     login_uid: _Peer = ""
-    message_seqs: Annotated[list[SequenceNumber], Meta(max_length=MESSAGES_BY_MAX)] = field(
-        default_factory=list
-    )
-    message_ids: Annotated[list[MessageId], Meta(max_length=MESSAGES_BY_MAX)] = field(
-        default_factory=list
-    )
+    message_seqs: _Sequences = field(default_factory=list)
+    message_ids: _MessageIds = field(default_factory=list)
 
 
-class ChannelClearRequest(JsonObject):
+class ChannelClearRequest(InChannel):
     """Body of /channel/clear."""
 
-    channel_id: Text
-    channel_type: TypeNumber
     message_seq: Annotated[SequenceNumber, about("Sequence number of the last message to delete.")]
     login_uid: _Peer = ""
 
 
-class MessageRequest(JsonObject):
+class MessageRequest(InChannel):
     """Body of /message. It needs `message_id` or `client_msg_no`."""
 
-    channel_id: Text
-    channel_type: TypeNumber
     login_uid: OptionalText = ""
     message_id: MessageId = 0
     client_msg_no: OptionalText = ""
@@ -252,15 +239,13 @@ class MessageSyncAnswer(Struct, omit_defaults=True):
     people: Annotated[list[RoomPerson], about("Only for a live room under /me/: the senders.")] = []
 
 
-class SyncBatchPage(Struct):
+class SyncBatchPage(OfChannel):
     """The page of one channel."""
 
-    channel_id: str
-    channel_type: int
     start_message_seq: Annotated[int, about("As in the request.")]
     end_message_seq: Annotated[int, about("As in the request.")]
     more: Annotated[int, about("1: more messages follow. With an `error`: a retry can help.")] = 0
-    messages: list[StoredMessage] = []
+    messages: list[StoredMessage] = field(default_factory=list)
     error: str = ""
     covered: Annotated[list[int] | UnsetType, about("As in /channel/messagesync.")] = UNSET
 

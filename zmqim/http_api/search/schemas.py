@@ -9,7 +9,7 @@ from msgspec import Meta, Struct, field
 from zmqim.base.formats.json_reader import AMOUNT, JsonObject
 from zmqim.chat.features.search.model import SEARCH_LIST_MAX, Number, SearchedText
 from zmqim.gateway.stored_message import StoredMessage
-from zmqim.http_api.calls.schemas import OptionalText, Text, TypeNumber, about
+from zmqim.http_api.calls.schemas import InChannel, OptionalText, Text, about
 from zmqim.limits import HTTP_LIST_MAX
 
 HITS_PER_PAGE_MAX: Final = 100
@@ -56,11 +56,8 @@ class UserSearchRequest(SearchRequest, kw_only=True):
     uid: Text
 
 
-class SearchedChannel(JsonObject):
+class SearchedChannel(InChannel):
     """A channel to search. The id of a direct chat has both uids, joined by @."""
-
-    channel_id: Text
-    channel_type: TypeNumber
 
 
 class ChannelSearchRequest(SearchRequest, kw_only=True):

@@ -264,9 +264,9 @@ def read_manifest(path: Path) -> Manifest:
             )
         found = msgspec.json.decode(body, type=Manifest)
     except msgspec.MsgspecError as error:
-        raise _damaged(path, f"cannot be read: {error}") from None
+        raise damaged_file(path, f"cannot be read: {error}") from None
     if found.checksum != _checksum(found) or path.name != found.name + SUFFIX:
-        raise _damaged(path, "was changed")
+        raise damaged_file(path, "was changed")
     return found
 
 
@@ -441,6 +441,7 @@ def _checksum(manifest: Manifest) -> str:
     return sha256(msgspec.json.encode(plain)).hexdigest()
 
 
-def _damaged(path: Path, what: str) -> DamagedData:
+def damaged_file(path: Path, what: str) -> DamagedData:
+    """Return the error for a corrupt file of a backup."""
     hint = "Use another backup: `zmqim backup list` shows them."
     return DamagedData(f"{path} {what}.", path=str(path), hint=hint)

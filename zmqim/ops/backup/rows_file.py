@@ -21,8 +21,7 @@ import msgspec
 import zstandard
 
 from zmqim.base.disk.files import create_folder, disk_errors, sync_folder
-from zmqim.errors import DamagedData
-from zmqim.ops.backup.folder import StoredFile
+from zmqim.ops.backup.folder import StoredFile, damaged_file
 
 MAGIC: Final = b"zmqimrow"
 END: Final = b"zmqimend"
@@ -109,9 +108,3 @@ def opened(path: Path) -> BufferedReader:
         return open(path, "rb")
     except FileNotFoundError:
         raise damaged_file(path, "is missing") from None
-
-
-def damaged_file(path: Path, what: str) -> DamagedData:
-    """Return the error for a corrupt file of a backup."""
-    hint = "Use another backup: `zmqim backup list` shows them."
-    return DamagedData(f"{path} {what}.", path=str(path), hint=hint)

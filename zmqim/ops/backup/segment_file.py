@@ -11,7 +11,8 @@ from typing import BinaryIO, Final
 from zmqim.base.disk.files import create_folder, disk_errors, sync_folder
 from zmqim.base.disk.names import TEMPORARY_SUFFIX
 from zmqim.chat.segments.segment import BlockCache, Segment
-from zmqim.ops.backup.rows_file import damaged_file, opened
+from zmqim.ops.backup.folder import damaged_file
+from zmqim.ops.backup.rows_file import opened
 from zmqim.storage.disk.folder.unreadable import unreadable_file
 
 _COPY_BYTES: Final = 1 << 20

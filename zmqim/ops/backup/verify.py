@@ -19,10 +19,10 @@ from zmqim.ops.backup.files.copies import (
     saved_objects,
     whole_copy,
 )
-from zmqim.ops.backup.folder import BackupSet, Source, StoredFile
+from zmqim.ops.backup.folder import BackupSet, Source, StoredFile, damaged_file
 from zmqim.ops.backup.log.archive import Run, Stretch, log_paths
 from zmqim.ops.backup.log.log_file import LogFile
-from zmqim.ops.backup.rows_file import damaged_file, read_rows
+from zmqim.ops.backup.rows_file import read_rows
 from zmqim.ops.backup.segment_file import open_segment
 
 _HEAD: Final = b"C"

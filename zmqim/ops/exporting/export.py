@@ -34,8 +34,8 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.chat.segments.segment import BlockCache
 from zmqim.errors import DamagedData, UsageError
 from zmqim.ids import stamp_from
-from zmqim.ops.backup.folder import BackupSet, Source
-from zmqim.ops.backup.rows_file import damaged_file, read_rows
+from zmqim.ops.backup.folder import BackupSet, Source, damaged_file
+from zmqim.ops.backup.rows_file import read_rows
 from zmqim.ops.backup.segment_file import open_segment
 from zmqim.ops.exporting.channels import ChannelExport
 from zmqim.ops.exporting.message_ids import MessageIds

@@ -39,10 +39,11 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Final
 
-from zmqim.base.disk.files import create_folder, disk_errors, sync_folder
+from zmqim.base.disk.files import create_folder, disk_errors
 from zmqim.errors import DamagedData, ZmqimError
 from zmqim.limits import KB, MB, WRITE_BUFFER_BYTES
 from zmqim.storage.disk.folder.damage import damaged
+from zmqim.storage.disk.folder.quarantine import set_store_aside
 from zmqim.storage.disk.interface import JournalBatch, LoadedPartition, Rows
 from zmqim.storage.disk.keys import (
     ENTRY_TAG,
@@ -512,7 +513,7 @@ def _numbers_to_open(folder: Path, create: bool) -> list[int]:
     # Sort the numbers, because the name g1000000 comes before g999999.
     numbers = sorted(int(match.group(1)) for match in map(_NAME.fullmatch, names) if match)
     if numbers and not is_created(folder / _name(numbers[-1])) and (create or len(numbers) > 1):
-        _set_aside(folder / _name(numbers.pop()))
+        set_store_aside(folder / _name(numbers.pop()))
     for before, after in pairwise(numbers):
         if after != before + 1:
             raise damaged(folder / _name(before + 1), "is missing")
@@ -534,14 +535,4 @@ def _set_unready_aside(databases: list[JournalDatabase], folder: Path, create: b
             raise damaged(folder / _name(database.number), "is not a READY generation")
         database.folder.close()
         databases.remove(database)
-        _set_aside(folder / _name(database.number))
-
-
-def _set_aside(path: Path) -> None:
-    """Rename a folder to ``<name>.aside<number>``, durably."""
-    with disk_errors(path):
-        count = 1
-        while (aside := path.with_name(f"{path.name}.aside{count}")).exists():
-            count += 1
-        path.rename(aside)
-        sync_folder(path.parent)
+        set_store_aside(folder / _name(database.number))

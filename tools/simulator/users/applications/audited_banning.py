@@ -13,7 +13,8 @@ from typing import Final
 from tools.simulator.checks.audit import AuditedBan
 from tools.simulator.checks.history import History
 from tools.simulator.cluster.nodes import GatewayNode
-from tools.simulator.users.calls import Calls, Steps, cut_short, handling, partition_calls
+from tools.simulator.users.api_user import ApiUser
+from tools.simulator.users.calls import Steps, cut_short, handling, partition_calls
 from tools.simulator.users.channels import GROUP
 from tools.simulator.world import MS, World
 from zmqim.chat.codes import ListAction, ListName
@@ -30,28 +31,20 @@ from zmqim.topology.behaviours import Behaviours
 _ROUTE: Final = next(one for one in LIST_CHANGES if one.path == "/channel/blacklist_add")
 
 
-class Moderator:
+class Moderator(ApiUser):
     """The moderator. Each ban has its own group, so that the bans reach all partitions."""
 
     def __init__(self, world: World, history: History, gateways: Sequence[GatewayNode]) -> None:
-        self.is_quiet = False
-        self._history = history
-        self._calls = Calls(world, gateways)
-        self._random = world.fork()
+        super().__init__(world, history, gateways)
         behaviours = Behaviours(calls_need_audit_entry=True)
         self._caller = partition_calls(
             world.fork(), gateways[0].cluster.ring.partitions, behaviours
         )
         self._answered: set[str] = set()
 
-    @property
-    def waiting(self) -> list[str]:
-        """The calls without an answer."""
-        return self._calls.waiting
-
     def live(self) -> None:
         """Ban users, until `is_quiet` is set. Then read what each call has left."""
-        self._calls.run(self._moderate())
+        self.calls.run(self._moderate())
 
     def _moderate(self) -> Steps:
         uids = []

@@ -15,9 +15,10 @@ from tools.simulator.checks.files import FileRecord
 from tools.simulator.checks.history import History
 from tools.simulator.checks.unfinished_uploads import QUOTA_UPLOADS, UnfinishedUpload
 from tools.simulator.cluster.nodes import GatewayNode
+from tools.simulator.users.api_user import ApiUser
 from tools.simulator.users.applications.uid_reuser import erase
 from tools.simulator.users.applications.uploading import UNSENT_US
-from tools.simulator.users.calls import Calls, Steps, cut_short, handling, partition_calls
+from tools.simulator.users.calls import Steps, cut_short, handling, partition_calls
 from tools.simulator.users.channels import GROUP
 from tools.simulator.world import MS, World
 from zmqim.chat.features.files.model import (
@@ -37,27 +38,18 @@ _SLACK_US: Final = 20 * MS
 _ENDINGS: Final = ("deadline", "deadline", "deadline", "cancellation", "erasure")
 
 
-class Breaker:
+class Breaker(ApiUser):
     """The user. The uploads go to several groups, so that several partitions count the quota."""
 
     def __init__(self, world: World, history: History, gateways: Sequence[GatewayNode]) -> None:
-        self.is_quiet = False
-        self._world = world
-        self._history = history
-        self._calls = Calls(world, gateways)
-        self._random = world.fork()
+        super().__init__(world, history, gateways)
         self._partitions = partition_calls(self._random, gateways[0].cluster.ring.partitions)
         self._rows = FileRows(self._partitions, UNSENT_US // MS, self._random.randbytes)
 
-    @property
-    def waiting(self) -> list[str]:
-        """The calls without an answer."""
-        return self._calls.waiting
-
     def live(self) -> None:
         """Let the devices upload, until `is_quiet` is set. Only one of them erases the user."""
-        self._calls.run(self._use(_ENDINGS))
-        self._calls.run(self._use(_ENDINGS[:-1]))
+        self.calls.run(self._use(_ENDINGS))
+        self.calls.run(self._use(_ENDINGS[:-1]))
 
     def _use(self, endings: Sequence[str]) -> Steps:
         random = self._random

@@ -11,13 +11,14 @@ from typing import Final
 from tools.simulator.checks.history import ChannelKey, Deletion, History
 from tools.simulator.cluster.nodes import GatewayNode
 from tools.simulator.plan import Plan
+from tools.simulator.users.api_user import ApiUser
 from tools.simulator.users.applications.backend import Backend
 from tools.simulator.users.applications.community_reuser import CommunityReuser
 from tools.simulator.users.applications.group_reuser import GroupReuser
 from tools.simulator.users.applications.pest import Pest
 from tools.simulator.users.applications.purging import Purger
 from tools.simulator.users.applications.uid_reuser import UidReuser, erase
-from tools.simulator.users.calls import Calls, Steps, handling, partition_calls, writing
+from tools.simulator.users.calls import Steps, handling, partition_calls, writing
 from tools.simulator.users.channels import GROUP
 from tools.simulator.world import MS, World
 from zmqim.chat.channels import route_key_of_channel
@@ -33,7 +34,7 @@ WATCHER: Final = "watcher"
 removed are unread for somebody."""
 
 
-class Deleter:
+class Deleter(ApiUser):
     """The application."""
 
     def __init__(
@@ -46,39 +47,30 @@ class Deleter:
         plan: Plan,
     ) -> None:
         """Add ERASED and WATCHER to their group."""
-        self.is_quiet = False
-        self._world = world
-        self._history = history
+        super().__init__(world, history, gateways)
         self._backend = backend
-        self._calls = Calls(world, gateways)
         self._channels = list(channels)
-        self._random = world.fork()
         self._partitions = plan.partitions
         self._plan = plan
         backend.add_members(GROUP, HOME[1], [ERASED, WATCHER])
 
-    @property
-    def waiting(self) -> list[str]:
-        """The calls that have no answer yet."""
-        return self._calls.waiting
-
     def live(self) -> None:
         """Delete something from time to time, until `is_quiet` is set."""
-        self._calls.run(self._live())
+        self.calls.run(self._live())
         if self._plan.purges:
             purger = Purger(self._world, self._history, self._partitions)
-            self._calls.run(purger.live(lambda: self.is_quiet))
+            self.calls.run(purger.live(lambda: self.is_quiet))
         if self._plan.erases_strangers:
-            reuser = UidReuser(self._history, self._calls, self._world.fork(), self._partitions)
-            self._calls.run(reuser.live(lambda: self.is_quiet))
+            reuser = UidReuser(self._history, self.calls, self._world.fork(), self._partitions)
+            self.calls.run(reuser.live(lambda: self.is_quiet))
             pest = Pest(self._history, self._world.fork(), self._partitions)
-            self._calls.run(pest.live(lambda: self.is_quiet))
+            self.calls.run(pest.live(lambda: self.is_quiet))
         if self._plan.reuses_groups:
             shop = GroupReuser(self._history, self._world.fork(), self._partitions)
-            self._calls.run(shop.live(lambda: self.is_quiet))
+            self.calls.run(shop.live(lambda: self.is_quiet))
         if self._plan.reuses_communities:
             forum = CommunityReuser(self._history, self._world.fork(), self._partitions)
-            self._calls.run(forum.live(lambda: self.is_quiet))
+            self.calls.run(forum.live(lambda: self.is_quiet))
 
     def _live(self) -> Steps:
         while not self.is_quiet:

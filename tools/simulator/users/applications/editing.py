@@ -15,7 +15,8 @@ import msgspec
 from tools.simulator.checks.changes import CaughtUp, Displayed, Intended
 from tools.simulator.checks.history import MARKER, History
 from tools.simulator.cluster.nodes import GatewayNode
-from tools.simulator.users.calls import Calls, Steps, handling, partition_calls, reading, writing
+from tools.simulator.users.api_user import ApiUser
+from tools.simulator.users.calls import Steps, handling, partition_calls, reading, writing
 from tools.simulator.users.channels import GROUP
 from tools.simulator.world import MS, World
 from zmqim.chat.channels import route_key_of_channel
@@ -35,21 +36,18 @@ RESETS: Final = {"clear": 1, "erase": 1}
 _DELETED: Final = Intended(MARKER)
 
 
-class Editor:
+class Editor(ApiUser):
     """The application of one group, with the devices of the members."""
 
     def __init__(
         self, world: World, history: History, gateways: Sequence[GatewayNode], number: int
     ) -> None:
-        self.is_quiet = False
-        self._history = history
+        super().__init__(world, history, gateways)
         self._name = name = f"edited{number}"
         self._weights = WEIGHTS if number % 2 else WEIGHTS | RESETS
         self._key = route_key_of_channel(GROUP, name)
         self._guest = f"guest-of-{name}"
         self._uids = ["ann", "bob", self._guest]
-        self._calls = Calls(world, gateways)
-        self._random = world.fork()
         self._partitions = partition_calls(world.fork(), gateways[0].cluster.ring.partitions)
         self._sent: dict[int, tuple[int, str]] = {}
         """The id and the sender of each message, by sequence."""
@@ -59,19 +57,14 @@ class Editor:
         """The place in `_states` of the last change with an answer."""
         self._has_ended = False
 
-    @property
-    def waiting(self) -> list[str]:
-        """The calls that have no answer yet."""
-        return self._calls.waiting
-
     def live(self) -> None:
         """Change messages until `is_quiet` is set. Then each device catches up once more."""
-        self._calls.run(self._live())
+        self.calls.run(self._live())
 
     def _live(self) -> Steps:
         yield from self._write(AddMembers(GROUP, self._name, self._uids))
         for uid, away_ms in DEVICES:
-            self._calls.run(self._device(_Device(uid), away_ms))
+            self.calls.run(self._device(_Device(uid), away_ms))
         while not self.is_quiet:
             yield self._random.randint(10, 150) * MS
             state = dict(self._states[-1])

@@ -12,8 +12,9 @@ from typing import Final
 from tools.simulator.checks.disks import contents_in
 from tools.simulator.checks.history import Completed, ErasureSeen, History
 from tools.simulator.cluster.nodes import Cluster, GatewayNode, StorageNode
+from tools.simulator.users.api_user import ApiUser
 from tools.simulator.users.applications.deleting import ERASED
-from tools.simulator.users.calls import Calls, Steps, reading
+from tools.simulator.users.calls import Steps, reading
 from tools.simulator.world import MS
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.queries import ErasureQuery
@@ -24,7 +25,7 @@ from zmqim.topology.ring.partitions import partition_of
 PAUSE_US: Final = (20 * MS, 400 * MS)
 
 
-class ErasurePoller:
+class ErasurePoller(ApiUser):
     """One program for each partition."""
 
     def __init__(
@@ -34,24 +35,16 @@ class ErasurePoller:
         gateways: Sequence[GatewayNode],
         leader_of: Callable[[int], StorageNode | None],
     ) -> None:
-        self._world = cluster.world
-        self._history = history
-        self._calls = Calls(cluster.world, gateways)
-        self._random = cluster.world.fork()
+        super().__init__(cluster.world, history, gateways)
         self._keys = sorted(keys_of_partitions(cluster.ring.partitions).items())
         self._own = partition_of(route_key_of_user(ERASED), cluster.ring.partitions)
         self._leader_of = leader_of
         self._is_ending = False
 
-    @property
-    def waiting(self) -> list[str]:
-        """The calls that have no answer yet."""
-        return self._calls.waiting
-
     def live(self) -> None:
         """Ask all partitions again and again."""
         for partition, key in self._keys:
-            self._calls.run(self._ask(partition, key))
+            self.calls.run(self._ask(partition, key))
 
     def end(self) -> None:
         """Stop at the next answer "complete" of each partition."""

@@ -22,7 +22,8 @@ from tools.simulator.checks.history import (
     Rules,
 )
 from tools.simulator.cluster.nodes import Cluster, GatewayNode
-from tools.simulator.users.calls import Calls, Steps, cut_short, handling, partition_calls
+from tools.simulator.users.api_user import ApiUser
+from tools.simulator.users.calls import Steps, cut_short, handling, partition_calls
 from tools.simulator.users.people.connections import seen_in
 from tools.simulator.world import MS
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
@@ -57,7 +58,7 @@ _HANDLERS: Final = {route.path: route.fn for route in LIST_CHANGES}
 _PERSON: Final = int(ChannelType.PERSON)
 
 
-class ListKeeper:
+class ListKeeper(ApiUser):
     """Two programs for each person and for the group: one changes the rules, and one sends."""
 
     def __init__(
@@ -70,12 +71,9 @@ class ListKeeper:
         friends_only: bool,
     ) -> None:
         """Begin to create the group. With `is_long`, some calls have more uids than a log entry."""
-        self.is_quiet = False
-        world = self._world = cluster.world
+        super().__init__(cluster.world, history, gateways)
         self._arrivals = cluster.arrivals
         self._requests: list[tuple[RuledSend, bytes]] = []
-        self._calls = Calls(world, gateways)
-        self._random = world.fork()
         self._partitions = partition_calls(self._random, cluster.ring.partitions)
         self._long_left = dict.fromkeys((PEOPLE[0], GROUP_ID), LONG_CHANGES_MAX) if is_long else {}
         self._owners = history.list_owners
@@ -85,18 +83,13 @@ class ListKeeper:
         self._owners.append(ListOwner(GROUP_ID, is_person=False))
         self._sent = 0
         self._friends_only = friends_only
-        self._calls.run(self._set_up())
-
-    @property
-    def waiting(self) -> list[str]:
-        """The calls that have no answer yet."""
-        return self._calls.waiting
+        self.calls.run(self._set_up())
 
     def live(self) -> None:
         """Change rules and send messages, until `is_quiet` is set."""
         for owner in self._owners:
-            self._calls.run(self._keep_changing(owner))
-            self._calls.run(self._keep_sending(owner))
+            self.calls.run(self._keep_changing(owner))
+            self.calls.run(self._keep_sending(owner))
 
     def note_end(self, state_of: Callable[[bytes], ChatState]) -> None:
         """Note the stored lists, rules and messages. `state_of` returns the leader's state for a
@@ -145,7 +138,7 @@ class ListKeeper:
                 yield from self._change_list(owner, which, action, random.sample(PEOPLE, count))
             # A send right after the answer is the most likely one to meet an old rule.
             for uid in PEOPLE:
-                self._calls.run(self._send(owner, uid))
+                self.calls.run(self._send(owner, uid))
             if owner.is_person and random.random() < 0.5:
                 yield from self._meet(owner)
             yield random.randint(*PAUSE_US)
@@ -219,7 +212,7 @@ class ListKeeper:
             yield from self._change_list(owner, ListName.ALLOW, ListAction.ADD, [uid])
         elif before in (1, 2):
             yield from self._greet(owner.name, uid, MessageFlag.SYNC_ONCE if before == 2 else 0)
-        self._calls.run(self._send(owner, uid, is_stranger=before != 1))
+        self.calls.run(self._send(owner, uid, is_stranger=before != 1))
 
     def _greet(self, sender: str, receiver: str, flags: int) -> Steps:
         channel_id = person_channel_id(sender, receiver)

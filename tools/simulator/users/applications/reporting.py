@@ -13,8 +13,9 @@ from typing import Final, Literal
 from tools.simulator.checks.history import History
 from tools.simulator.checks.reports import Incident, Listed
 from tools.simulator.cluster.nodes import GatewayNode
+from tools.simulator.users.api_user import ApiUser
 from tools.simulator.users.applications.uid_reuser import erase
-from tools.simulator.users.calls import Calls, Steps, handling, partition_calls
+from tools.simulator.users.calls import Steps, handling, partition_calls
 from tools.simulator.users.channels import GROUP
 from tools.simulator.world import MS, World
 from zmqim.chat.features.changes.model import RecallMessage
@@ -34,18 +35,15 @@ _PAUSES_MS: Final = (0, 0, 20, 400)
 _OUTCOMES: Final[tuple[Literal["action_taken", "dismissed"], ...]] = ("action_taken", "dismissed")
 
 
-class Reporters:
+class Reporters(ApiUser):
     """All incidents. Each has its own troll, and a group with the troll's name."""
 
     def __init__(
         self, world: World, history: History, gateways: Sequence[GatewayNode], partitions: int
     ) -> None:
-        self.is_quiet = False
-        self.calls = Calls(world, gateways)
-        self._world = world
+        super().__init__(world, history, gateways)
         self._keep_us = history.keep_us
         self._incidents = history.incidents
-        self._random = world.fork()
         self._caller = partition_calls(self._random, partitions)
 
     def live(self) -> None:

@@ -21,7 +21,8 @@ from tools.simulator.checks.changing_calls import (
 from tools.simulator.checks.history import History
 from tools.simulator.checks.linearizable import Call
 from tools.simulator.cluster.nodes import GatewayNode
-from tools.simulator.users.calls import AGAIN_US, Calls, Steps
+from tools.simulator.users.api_user import ApiUser
+from tools.simulator.users.calls import AGAIN_US, Steps
 from tools.simulator.world import MS, World
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
@@ -48,27 +49,23 @@ _Requests = Generator[Value, Result, Result | None]
 """Yields the requests of a call, and returns its result, or None if the call does not count."""
 
 
-class RivalBackends:
+class RivalBackends(ApiUser):
     """The backends of one subject: a user for an even `number`, and a group for an odd one."""
 
     def __init__(
         self, world: World, history: History, gateways: Sequence[GatewayNode], number: int
     ) -> None:
-        self.is_quiet = False
-        self._world = world
-        self._history = history
+        super().__init__(world, history, gateways)
         self._gateways = gateways
         self._is_group = bool(number % 2)
         name = self._name = f"t{number}"
         self._key = route_key_of_channel(_GROUP, name) if number % 2 else route_key_of_user(name)
         self._made = history.changing_calls.setdefault(name, [])
-        self._calls = Calls(world, gateways)
-        self._random = world.fork()
 
     def live(self) -> None:
         """Change and read the subject, until `is_quiet` is set."""
         for _ in range(BACKENDS):
-            self._calls.run(self._live())
+            self.calls.run(self._live())
 
     def begin(self, gateway: GatewayNode, request: Request, deadline_ms: int) -> Call[Request]:
         """Make a call, and return its record in the history."""

@@ -22,9 +22,9 @@ class RivalJoiners(RivalAdmins):
     """In each round a backend makes a link with one seat. Then two new people each try it twice."""
 
     def live(self) -> None:
-        self._calls.run(self._make_links())
+        self.calls.run(self._make_links())
         for person in "ab":
-            self._calls.run(self._join(person))
+            self.calls.run(self._join(person))
 
     def _make_links(self) -> Steps:
         for _ in range(ROUNDS_MAX):

@@ -18,10 +18,10 @@ from tools.simulator.checks.history import History
 from tools.simulator.checks.threads import BLOCKS, Discussion, Post, ThreadsSeen
 from tools.simulator.cluster.nodes import GatewayNode, StorageNode
 from tools.simulator.plan import Plan
+from tools.simulator.users.api_user import ApiUser
 from tools.simulator.users.applications.uid_reuser import erase
 from tools.simulator.users.calls import (
     Call,
-    Calls,
     Steps,
     handling,
     partition_calls,
@@ -60,7 +60,7 @@ _MENTIONS: Final = 4
 """Number of a user's mentions that a thread remembers."""
 
 
-class Discussers:
+class Discussers(ApiUser):
     """The application. It begins at once to create the group, and makes a third of its calls. So
     the group has threads also if the faults let no call through."""
 
@@ -72,14 +72,10 @@ class Discussers:
         storages: Sequence[StorageNode],
         plan: Plan,
     ) -> None:
-        self.is_quiet = False
-        self.calls = Calls(world, gateways)
-        self._world = world
-        self._history = history
+        super().__init__(world, history, gateways)
         self._storages = storages
         self._plan = plan
         self._partition = partition_of(_KEY, plan.partitions)
-        self._random = world.fork()
         self._group = Discussion()
         self._ids: dict[int, int] = {}
         """The id of each message, by sequence."""

@@ -15,8 +15,9 @@ from typing import Final
 from tools.simulator.checks.files import FileRecord
 from tools.simulator.checks.history import History
 from tools.simulator.cluster.nodes import GatewayNode
+from tools.simulator.users.api_user import ApiUser
 from tools.simulator.users.applications.uid_reuser import erase
-from tools.simulator.users.calls import Calls, Steps, cut_short, handling, partition_calls
+from tools.simulator.users.calls import Steps, cut_short, handling, partition_calls
 from tools.simulator.users.channels import GROUP
 from tools.simulator.world import MS, SECOND, World
 from zmqim.chat.features.changes.model import RecallMessage
@@ -45,7 +46,7 @@ _SLACK_US: Final = 20 * MS
 _ENDINGS: Final = ("stay", "stay", "unsent", "expire", "recall", "delete", "clear", "erase")
 
 
-class Uploaders:
+class Uploaders(ApiUser):
     """All users with files. Each has a group, so that only the user's own calls end a file."""
 
     def __init__(
@@ -56,12 +57,8 @@ class Uploaders:
         partitions: int,
         count: int,
     ) -> None:
-        self.is_quiet = False
-        self.calls = Calls(world, gateways)
+        super().__init__(world, history, gateways)
         self._count = count
-        self._world = world
-        self._history = history
-        self._random = world.fork()
         self._partitions = partition_calls(self._random, partitions)
         self._rows = FileRows(self._partitions, UNSENT_US // MS, self._random.randbytes)
 

@@ -13,8 +13,9 @@ from typing import Final
 
 from tools.simulator.checks.history import History, Posts, Reported, Seen, channel_key
 from tools.simulator.cluster.nodes import GatewayNode
+from tools.simulator.users.api_user import ApiUser
 from tools.simulator.users.applications.picky import FAILING_US, Held, PickyApplication
-from tools.simulator.users.calls import Calls, Steps, reading, writing
+from tools.simulator.users.calls import Steps, reading, writing
 from tools.simulator.world import MS, SECOND, World
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.operations import Follow, FollowerMoved, Unfollow, decode_send
@@ -31,29 +32,21 @@ RECOVERY_US: Final = FAILING_US[1] + 4 * SECOND
 webhook has had the time for all channels that do not have to wait."""
 
 
-class Webhook:
+class Webhook(ApiUser):
     """One program for each partition."""
 
     def __init__(
         self, world: World, history: History, gateways: Sequence[GatewayNode], partitions: int
     ) -> None:
         """Register the webhook in all partitions."""
-        self._world = world
-        self._history = history
-        self._calls = Calls(world, gateways)
-        self._random = world.fork()
+        super().__init__(world, history, gateways)
         self._keys = sorted(keys_of_partitions(partitions).items())
         self._is_ending = False
         self._is_removed = False
         self._picky: PickyApplication | None = None
         history.reported = []
         for _, key in self._keys:
-            self._calls.run(self._register(key))
-
-    @property
-    def waiting(self) -> list[str]:
-        """The calls that have no answer yet."""
-        return self._calls.waiting
+            self.calls.run(self._register(key))
 
     def live(self, *, is_picky: bool = False) -> None:
         """Report the messages of all partitions."""
@@ -61,7 +54,7 @@ class Webhook:
             self._history.posts = Posts()
             self._picky = PickyApplication(self._world, self._history.posts)
         for partition, key in self._keys:
-            self._calls.run((self._follow_picky if is_picky else self._follow)(partition, key))
+            self.calls.run((self._follow_picky if is_picky else self._follow)(partition, key))
 
     def end(self) -> None:
         """Report the messages that are stored by now, and then stop."""
@@ -75,7 +68,7 @@ class Webhook:
         Requests of the webhook may still be on their way then."""
         self._is_removed = True
         self._history.reported = None
-        self._calls.run(self._forget())
+        self.calls.run(self._forget())
 
     def _forget(self) -> Steps:
         yield self._random.choice((0, self._random.randint(*AWAY_US)))

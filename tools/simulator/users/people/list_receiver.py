@@ -11,7 +11,8 @@ from typing import Final
 
 from tools.simulator.checks.history import History, ReceiverCall
 from tools.simulator.cluster.nodes import Cluster, GatewayNode
-from tools.simulator.users.calls import Call, Calls, Steps, handling, partition_calls
+from tools.simulator.users.api_user import ApiUser
+from tools.simulator.users.calls import Call, Steps, handling, partition_calls
 from tools.simulator.world import MS
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.operations import SendMessage
@@ -32,30 +33,22 @@ DEVICES: Final = 2
 _COMMAND: Final = int(MessageFlag.SYNC_ONCE)
 
 
-class ListReceiver:
+class ListReceiver(ApiUser):
     """The devices of this person, and the backend that sends the commands."""
 
     def __init__(self, cluster: Cluster, history: History, gateways: Sequence[GatewayNode]) -> None:
-        self.is_quiet = False
-        self._world = cluster.world
+        super().__init__(cluster.world, history, gateways)
         self._noted = history.receiver_calls
-        self._calls = Calls(self._world, gateways)
-        self._random = self._world.fork()
         self._partitions = partition_calls(self._random, cluster.ring.partitions)
         self._senders = SENDERS
         self._sent = 0
 
-    @property
-    def waiting(self) -> list[str]:
-        """The calls that have no answer yet."""
-        return self._calls.waiting
-
     def live(self) -> None:
         """Make calls until `is_quiet` is set. Then read all commands that are left."""
         for sender in range(SENDERS):
-            self._calls.run(self._send_in_turn(sender))
+            self.calls.run(self._send_in_turn(sender))
         for _ in range(DEVICES):
-            self._calls.run(self._read())
+            self.calls.run(self._read())
 
     def _send_in_turn(self, sender: int) -> Steps:
         lists: list[str] = []

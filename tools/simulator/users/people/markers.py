@@ -11,7 +11,8 @@ from typing import Final
 from tools.simulator.checks.history import History
 from tools.simulator.checks.read_marks import HeardMark, StoredMark
 from tools.simulator.cluster.nodes import GatewayNode
-from tools.simulator.users.calls import Calls, Steps, reading, storing
+from tools.simulator.users.api_user import ApiUser
+from tools.simulator.users.calls import Steps, reading, storing
 from tools.simulator.users.channels import GROUP
 from tools.simulator.users.people.clients import CONNECT_PATIENCE, VERSION
 from tools.simulator.users.people.connections import EventLink, Link
@@ -33,31 +34,24 @@ _TOKEN: Final = "marks"
 _CAPABILITIES: Final = b'{"enabled":true,"receipts":true,"details":true,"marks":true}'
 
 
-class Markers:
+class Markers(ApiUser):
     """The group and its devices. Every second group is too large for events to all members."""
 
     def __init__(
         self, world: World, history: History, gateways: Sequence[GatewayNode], number: int
     ) -> None:
-        self.is_quiet = False
+        super().__init__(world, history, gateways)
         self.name = f"marked{number}"
         self.author = f"author-of-{self.name}"
         self.world = world
         self.history = history
         self.gateways = gateways
-        self.calls = Calls(world, gateways)
         self.stored = 0
         """The last message that surely exists. The next one may exist too."""
         self.marked: dict[str, int] = {}
         """The highest mark of each user."""
-        self._random = world.fork()
         self._uids = [self.author, *[f"reader{one}-of-{self.name}" for one in range(3)]]
         self._absent = [f"absent{one}" for one in range(READ_EVENT_MEMBERS_MAX * (number % 2))]
-
-    @property
-    def waiting(self) -> list[str]:
-        """The calls that have no answer yet."""
-        return self.calls.waiting
 
     def live(self) -> None:
         """Send and mark until `is_quiet` is set, and the author has then heard of a new mark."""

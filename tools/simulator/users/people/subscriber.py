@@ -11,7 +11,8 @@ from typing import Final
 
 from tools.simulator.checks.history import History, SubscriberCall, SubscriberStep
 from tools.simulator.cluster.nodes import Cluster, GatewayNode
-from tools.simulator.users.calls import Calls, Steps, handling, partition_calls
+from tools.simulator.users.api_user import ApiUser
+from tools.simulator.users.calls import Steps, handling, partition_calls
 from tools.simulator.users.channels import GROUP
 from tools.simulator.world import MS
 from zmqim.chat.codes import MessageFlag
@@ -39,32 +40,24 @@ _CHANGES: Final[tuple[SubscriberCall, ...]] = ("bind", "bind", "unbind", "join",
 _COMMAND: Final = int(MessageFlag.SYNC_ONCE)
 
 
-class Subscriber:
+class Subscriber(ApiUser):
     """The backend of this person."""
 
     def __init__(
         self, cluster: Cluster, history: History, gateways: Sequence[GatewayNode], uid: str
     ) -> None:
         """Prepare the calls for `uid`, whose groups nobody else uses."""
+        super().__init__(cluster.world, history, gateways)
         self._uid = uid
         self._groups = [f"{uid}-group{number}" for number in range(GROUPS_EACH)]
-        self.is_quiet = False
-        self._world = cluster.world
         self._steps = history.subscriber_steps
-        self._calls = Calls(self._world, gateways)
-        self._random = self._world.fork()
         self._partitions = partition_calls(self._random, cluster.ring.partitions)
         self._unreported: set[str] = set()
         """The groups whose outbox may still have a change of members."""
 
-    @property
-    def waiting(self) -> list[str]:
-        """The calls that have no answer yet."""
-        return self._calls.waiting
-
     def live(self) -> None:
         """Make calls until `is_quiet` is set."""
-        self._calls.run(self._live())
+        self.calls.run(self._live())
 
     def _live(self) -> Steps:
         random = self._random

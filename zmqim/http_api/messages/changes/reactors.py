@@ -9,23 +9,26 @@ from typing import Annotated
 
 from msgspec import Meta, Struct
 
-from zmqim.base.formats.json_reader import JsonObject
 from zmqim.chat.features.changes.model import REACTORS_PAGE_MAX, ReactorsQuery
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.calls.schemas import LoginUid, MessageId, OptionalText, Text, TypeNumber, about
+from zmqim.http_api.calls.schemas import (
+    InChannel,
+    LoginUid,
+    MessageId,
+    OptionalText,
+    about,
+)
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.partitions.undeleted import undeleted_message
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 
 
-class ReactionsRequest(JsonObject):
+class ReactionsRequest(InChannel):
     """Body of /message/reactions."""
 
-    channel_id: Text
-    channel_type: TypeNumber
     message_id: MessageId
     login_uid: LoginUid = ""
     cursor: Annotated[OptionalText, about("`next_cursor` of the previous page.")] = ""

@@ -11,7 +11,15 @@ from zmqim.base.formats.json_reader import AMOUNT, BASE64, JsonObject
 from zmqim.chat.features.changes.model import EDIT_ID_BYTES_MAX, EMOJI_BYTES_MAX, UPDATES_MAX
 from zmqim.chat.features.files.model import FILES_PER_MESSAGE_MAX
 from zmqim.gateway.stored_message import EditCount, StoredMessage
-from zmqim.http_api.calls.schemas import Flag, MessageId, OptionalText, Text, TypeNumber, about
+from zmqim.http_api.calls.schemas import (
+    Flag,
+    InChannel,
+    MessageId,
+    OptionalText,
+    Text,
+    TypeNumber,
+    about,
+)
 
 Decimal = Annotated[str, Meta(pattern="^[0-9]{1,19}$")] | MessageId
 
@@ -91,11 +99,9 @@ class ChangeAnswer(Struct):
     status: int = 200
 
 
-class PinsRequest(JsonObject):
+class PinsRequest(InChannel):
     """Body of /channel/pins."""
 
-    channel_id: Text
-    channel_type: TypeNumber
     login_uid: OptionalText = ""
 
 

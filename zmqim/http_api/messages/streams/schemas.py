@@ -6,16 +6,21 @@ from typing import Annotated, Any, Literal
 
 from msgspec import Meta, Struct
 
-from zmqim.base.formats.json_reader import AMOUNT, JsonObject
-from zmqim.http_api.calls.schemas import Flag, OptionalText, SequenceNumber, Text, TypeNumber, about
+from zmqim.base.formats.json_reader import AMOUNT
+from zmqim.http_api.calls.schemas import (
+    Flag,
+    InChannel,
+    OptionalText,
+    SequenceNumber,
+    Text,
+    about,
+)
 from zmqim.limits import EVENTS_PAGE_MAX
 
 
-class EventRequest(JsonObject):
+class EventRequest(InChannel):
     """Body of /message/event. It specifies the message by `client_msg_no`, `message_id` or both."""
 
-    channel_id: Text
-    channel_type: TypeNumber
     event_id: Text
     event_type: Annotated[
         Literal[
@@ -70,11 +75,9 @@ class EventAnswer(Struct):
     status: int = 200
 
 
-class EventSyncRequest(JsonObject):
+class EventSyncRequest(InChannel):
     """Body of /message/eventsync."""
 
-    channel_id: Text
-    channel_type: TypeNumber
     client_msg_no: Text
     from_uid: Annotated[
         OptionalText, about("The reader, not the sender. Empty: the system account.")

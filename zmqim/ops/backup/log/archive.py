@@ -35,13 +35,13 @@ from zmqim.ops.backup.folder import (
     Source,
     StoredPartition,
     all_manifests,
+    damaged_file,
     latest_times_first,
     own_files,
 )
 from zmqim.ops.backup.forks import read_forks
 from zmqim.ops.backup.log.log_file import MAGIC, SUFFIX, UNTIL, LogFile, LogRange
 from zmqim.ops.backup.log.moment import text_of
-from zmqim.ops.backup.rows_file import damaged_file
 from zmqim.replication.raft.entry import LogEntry, decode_entry, follows
 
 _SHOWN_MAX: Final = 5

@@ -46,7 +46,7 @@ from zmqim.chat.schema.row_kinds import Backup, KeyPart, RowKind
 from zmqim.chat.segments.block import SegmentBlock
 from zmqim.chat.segments.segment import Segment
 from zmqim.errors import DamagedData
-from zmqim.ops.backup.folder import Source, StoredFile
+from zmqim.ops.backup.folder import Source, StoredFile, damaged_file
 from zmqim.ops.backup.restoring.agreement import COMPARED_TAGS, LastSequences
 from zmqim.ops.backup.restoring.gaps import Lost, fill_gaps
 from zmqim.ops.backup.restoring.kept_segments import (
@@ -57,7 +57,7 @@ from zmqim.ops.backup.restoring.kept_segments import (
     rewrite_into,
 )
 from zmqim.ops.backup.restoring.new_storages import Logged, NewPartition, NewStorages
-from zmqim.ops.backup.rows_file import damaged_file, read_rows
+from zmqim.ops.backup.rows_file import read_rows
 from zmqim.ops.backup.segment_file import open_segment
 from zmqim.replication.state.view import NoRows, RowView
 from zmqim.topology.ring.partitions import partition_of

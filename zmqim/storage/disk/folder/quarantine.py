@@ -55,7 +55,8 @@ def quarantine(folder: Path, moment: str) -> Path:
 
 
 def set_store_aside(path: Path) -> Path:
-    """Rename the rows or a segment in their folder, durably, and return the new path.
+    """Rename the rows, a segment or a generation of the journal to ``<name>.aside<number>``,
+    durably, and return the new path.
 
     The storage keeps its node uuid, because the log and the other voters still have this data.
     """

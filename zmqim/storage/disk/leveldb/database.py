@@ -76,7 +76,6 @@ these rows, because messages would be missing."""
 _LAYOUT: Final = re.compile(rb"leveldb (\d{1,9})\n")
 FRAME_HEADER: Final = b"\x01\x00"
 """First bytes of each frame: version 1, no flags."""
-FRAME_BYTES: Final = 6
 CRC_RESIDUE: Final = 0x2144DF1C
 """The crc32 of any bytes followed by their own crc32 in little-endian order."""
 BLOCK_BYTES: Final = 4096
