@@ -16,7 +16,7 @@ Options:
   --each           Cause each chosen kind once before any kind comes again.
   --longest S      Maximum time of a pause or a network cut [default: 30].
   --calm S         Maximum pause between two faults [default: 3].
-  --count N        End a run after N faults, and not after --seconds.
+  --count N        End a run after N faults. --seconds still limits it.
   --replicas N     `replicas` of the topology [default: 3].
   --partitions N   `partitions` of the topology [default: 32].
   --buffers BYTES  Size of LevelDB's write buffer in the storages. With a small one, LevelDB often
