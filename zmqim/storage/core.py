@@ -632,6 +632,7 @@ class StorageCore:
             self._backlog.remove(number)
             dispatcher.busy.pop(number, None)
             self._leader_hints.forget(number)
+            self.sealer.forget(number)
 
     def _deliver_inbox(self, now: int, wall_ms: int, effects: list[Effect]) -> None:
         """Give each queued message of another storage to the component that handles it."""

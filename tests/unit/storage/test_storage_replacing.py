@@ -497,6 +497,22 @@ def test_a_replica_that_is_removed_before_it_has_applied_everything_needs_no_mor
     assert wake is None or wake > trio.now
 
 
+def test_a_replica_that_is_removed_during_its_snapshot_leaves_no_file(trio: Trio) -> None:
+    core, files = trio[THREE].core, trio[THREE].segments.files
+    _remove(trio, THREE)
+    trio.until(lambda: 0 not in core.partitions)
+    trio.cut(THREE)
+    trio.run(3 * Sizes().seal_check_ms)
+    trio.heal()
+    trio.until(lambda: 0 in core.partitions)
+    files[0, "000009-0123456789abcdef.segment"] = b"the first file of a snapshot"
+    trio.cut(THREE)
+    core.held_replicas.give_up(0, replica_of(trio, THREE, 0))
+    trio.run(3 * Sizes().seal_check_ms)
+    assert 0 not in core.partitions
+    assert not files
+
+
 def test_a_removed_replica_is_given_up_and_its_id_is_never_used_again(trio: Trio) -> None:
     old = replica_of(trio, THREE, 0)
     group = trio.group(ONE).raft.identity.group

@@ -152,7 +152,12 @@ class Sealer:
     def seal_all(self, now: int) -> None:
         """Begin to seal all present messages, and to remove the content of deleted messages."""
         self._request.begin()
+        self._tidied.clear()  # A snapshot that was given up can have left files with such content.
         self._next_check_at = now
+
+    def forget(self, partition: int) -> None:
+        """Remove the files of a dropped replica soon, also those of its unfinished snapshot."""
+        self._tidied.pop(partition, None)
 
     def left(self) -> int:
         """Return the number of partitions in which `seal_all` still has something to do."""

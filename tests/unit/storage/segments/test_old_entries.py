@@ -187,3 +187,13 @@ def test_a_seal_waits_for_a_backup_that_keeps_the_files_of_a_removed_replica() -
     core.backup.end()
     assert is_done_soon()
     assert not trio[TWO].segments.files
+
+
+def test_a_seal_removes_the_files_of_a_snapshot_that_was_given_up() -> None:
+    trio = Trio(sizes=Sizes(seal_check_ms=1_000))
+    trio.add("g", "alice")
+    trio.run(3_000)
+    trio[TWO].segments.files[0, "000009-0123456789abcdef.segment"] = SECRET
+    trio[TWO].core.sealer.seal_all(trio.now)
+    trio.run(500)
+    assert not trio[TWO].segments.files
