@@ -27,7 +27,7 @@ from zmqim.chat.features.conversations.model import (
 from zmqim.chat.features.history.rows import announces_stream, size_of_messages
 from zmqim.chat.features.leftovers.rows import forgot_at
 from zmqim.chat.features.messages.model import StreamView
-from zmqim.chat.features.owners.starts import DROPPED
+from zmqim.chat.features.owners.starts import is_dropped
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
@@ -202,7 +202,7 @@ def _is_dead_for(state: Tables, channel: Channel, uid: str) -> bool:
     purge has dropped it. A repeated outbox row can bring the user's row back for a moment."""
     head = channel.head
     if head.channel_type == _PERSON:
-        if DROPPED not in head.floors or head.floors[DROPPED][0] < head.last_sequence:
+        if not is_dropped(head):
             return False
     elif uid not in named_in(head.channel_type, head.channel_id):
         return False

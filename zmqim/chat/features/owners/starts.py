@@ -48,6 +48,11 @@ def _starts(head: Head) -> dict[str, tuple[int, int]]:
     return {uid: start_of(head, uid) for uid in named_in(head.channel_type, head.channel_id)}
 
 
+def is_dropped(head: Head) -> bool:
+    """Return True if the channel has left its users' conversations, and has no later message."""
+    return DROPPED in head.floors and head.floors[DROPPED][0] >= head.last_sequence
+
+
 def own_start(head: Head, uid: str) -> int:
     """Return the last sequence number from before the erasure of `uid`, or 0."""
     return head.floors.get(uid, (0, 0))[0]
