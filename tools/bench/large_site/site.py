@@ -62,23 +62,24 @@ class Site:
         self._variables = {"PYTHONPATH": str(THIS_BUILD), "XDG_STATE_HOME": str(folder)}
         self._stack = ExitStack()
         self._address = self._api_key = ""
+        listener = {"url": f"http://127.0.0.1:{free_port(1)}", "me": True}
+        gateway = {"name": "gateway-1", "listeners": [listener]}
+        self._ports = {"bus_port": free_port(20), "gateway": [gateway]}
+        """The settings with this run's ports. Those of an earlier run may be taken by now."""
 
     def write_topology(self) -> None:
-        """Write the first topology, with ports that no process uses."""
-        listener = {"url": f"http://127.0.0.1:{free_port(1)}", "me": True}
+        """Write the first topology."""
         values = {
             "cluster": "large",
             "defaults": "0.8",
             "replicas": 1,
             "partitions": 32,
-            "bus_port": free_port(20),
             "me": {"features": ["profiles", "groups", "members", "settings", "blocks"]},
             "search": {},
-            "gateway": [{"name": "gateway-1", "listeners": [listener]}],
             "router": [{"name": "router-1"}],
             "storage": [{"name": "storage-1"}],
         }
-        self.topology.write_text(toml_text(values))
+        self.topology.write_text(toml_text(values | self._ports))
 
     def add_replica(self) -> None:
         """Add a storage node and a replica to the topology's file."""
@@ -92,6 +93,8 @@ class Site:
         if self.is_running:
             return
         self.stop()  # An earlier start may have timed out.
+        values = tomllib.loads(self.topology.read_text())
+        self.topology.write_text(toml_text(values | self._ports))
         words = [*ZMQIM, "up", str(self.topology), "--data", str(self.data)]
         up = self._stack.enter_context(started(words, self.folder, "zmqim", self._variables))
         wait_until(lambda: "Serving" in log_of(self.folder, "zmqim"), self.folder, {"zmqim": up})
