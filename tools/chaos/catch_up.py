@@ -85,6 +85,19 @@ def main() -> int:
     return code
 
 
+def ordinary_cluster(folder: Path, net: Net) -> Cluster:
+    """Return three replicas with the default sizes, and without a small disk or a wrong clock."""
+    return Cluster(
+        folder,
+        net,
+        replicas=3,
+        buffers=WRITE_BUFFER_BYTES,
+        segment_bytes=SEGMENT_BYTES,
+        small_disk="",
+        clock_host="",
+    )
+
+
 def measure(
     folder: Path,
     scenario: str,
@@ -95,15 +108,7 @@ def measure(
     """Run a scenario on a new cluster. Raise an error if a send fails or the host stays behind.
     `watch` runs in a thread while the host catches up."""
     with Net(HOSTS) as net, namespace(net.clients):
-        cluster = Cluster(
-            folder,
-            net,
-            replicas=3,
-            buffers=WRITE_BUFFER_BYTES,
-            segment_bytes=SEGMENT_BYTES,
-            small_disk="",
-            clock_host="",
-        )
+        cluster = ordinary_cluster(folder, net)
         with closing(cluster), ThreadPoolExecutor(1) as threads:
             far = cluster.hosts[-1]
             cluster.up()

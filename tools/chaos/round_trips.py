@@ -25,12 +25,12 @@ from statistics import median
 
 from docopt import docopt
 
-from tools.chaos.cluster import HOSTS, Cluster
+from tools.chaos.catch_up import ordinary_cluster
+from tools.chaos.cluster import HOSTS
 from tools.chaos.long_link import delayed
 from tools.chaos.network import Net
 from tools.chaos.network_namespace import namespace
 from zmqim.client.http import call
-from zmqim.limits import SEGMENT_BYTES, WRITE_BUFFER_BYTES
 
 START_SECONDS_MAX = 120
 PAYLOAD = b64encode(b'{"type":1,"content":"hello"}').decode()
@@ -41,15 +41,7 @@ def main() -> None:
     arguments = docopt(__doc__)
     far, chats = HOSTS[0], int(arguments["--chats"])
     with tempfile.TemporaryDirectory() as folder, Net(HOSTS) as net, namespace(net.clients):
-        cluster = Cluster(
-            Path(folder),
-            net,
-            replicas=3,
-            buffers=WRITE_BUFFER_BYTES,
-            segment_bytes=SEGMENT_BYTES,
-            small_disk="",
-            clock_host="",
-        )
+        cluster = ordinary_cluster(Path(folder), net)
         with closing(cluster):
             cluster.up()
             cluster.wait(cluster.is_whole, START_SECONDS_MAX, "the cluster is whole")
