@@ -489,7 +489,7 @@ export class Conversation {
    */
   forward(original) {
     if (!original.id || original.isDeleted)
-      throw new ChatError("not_sent", "only a stored message can be forwarded");
+      throw new ChatError("not_sent", "the message is not stored");
     if (original.stream) return this.send({ type: TEXT, content: original.text, forwarded: true });
     /** @type {Payload} */
     const payload = {
@@ -528,7 +528,7 @@ export class Conversation {
     });
     const quoted = replyTo?.id ? "" : replyTo?.number;
     const room = this.#room;
-    const life = room.hasRow && room.channel.type !== PERSON ? (room.row.life ?? 0) : undefined;
+    const life = room.hasRow ? (room.row.life ?? 0) : undefined;
     this.#session.outbox.add({ room, message, quoted, job, life });
     return message;
   }
@@ -650,7 +650,7 @@ export class Conversation {
    * @returns {Promise<string>}
    */
   async report(reason, { message, uid, comment = "" } = {}) {
-    if (message && !message.id) throw new ChatError("not_sent", "the message is not stored yet");
+    if (message && !message.id) throw new ChatError("not_sent", "the message is not stored");
     const { api } = this.#session;
     const target =
       this.type === PERSON && !message
@@ -808,7 +808,7 @@ export class Conversation {
    * @param {object} body
    */
   async #change(kind, message, body) {
-    if (!message.id) throw new ChatError("not_sent", "the message is not stored yet");
+    if (!message.id) throw new ChatError("not_sent", "the message is not stored");
     const { history, changes } = this.#room;
     const request = { message_id: message.id, ...body, ...fieldsOf(this) };
     const { data } = await this.#session.api.change(`/message/${kind}`, request).catch((error) => {

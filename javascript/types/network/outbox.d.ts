@@ -11,7 +11,7 @@
  * @property {Room} room
  * @property {Message} message
  * @property {string} [quoted] The number of an unsent message that this message answers.
- * @property {number} [life] The `life` of the group for which the user has written the message.
+ * @property {number} [life] The `life` of the conversation for which the user has written the message.
  * @property {import("../files/uploads.js").Job | null} [job] The message waits for its file.
  */
 /** The client goes on without a store that takes longer. */
@@ -67,7 +67,7 @@ export type Entry = {
      */
     quoted?: string | undefined;
     /**
-     * The `life` of the group for which the user has written the message.
+     * The `life` of the conversation for which the user has written the message.
      */
     life?: number | undefined;
     /**

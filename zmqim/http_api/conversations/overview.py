@@ -177,7 +177,10 @@ class OverviewRow(OfChannel, kw_only=True):
         int | UnsetType,
         about("Earlier messages are gone, by retention or with a former group of this id."),
     ] = UNSET
-    life: Annotated[int | UnsetType, about("The number of former groups with this id.")] = UNSET
+    life: Annotated[
+        int | UnsetType,
+        about("The number of former groups with this id. In a direct chat, an erasure raises it."),
+    ] = UNSET
     peer_deleted: Annotated[
         bool | UnsetType, about("True in a direct chat whose other user's account is deleted.")
     ] = UNSET

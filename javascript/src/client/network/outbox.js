@@ -3,7 +3,7 @@
 
 import { asChatError, ChatError, isLongLimit, storageFailed } from "../errors.js";
 import { fileIdIn } from "../files/shapes.js";
-import { ID_EPOCH_MS, IDS_PER_MS, newMessage } from "../message.js";
+import { ID_EPOCH_MS, IDS_PER_MS, newMessage, PERSON } from "../message.js";
 import { inTurns, sleep, within } from "../tasks.js";
 
 /** @typedef {import("../message.js").Message} Message */
@@ -19,7 +19,7 @@ import { inTurns, sleep, within } from "../tasks.js";
  * @property {Room} room
  * @property {Message} message
  * @property {string} [quoted] The number of an unsent message that this message answers.
- * @property {number} [life] The `life` of the group for which the user has written the message.
+ * @property {number} [life] The `life` of the conversation for which the user has written the message.
  * @property {import("../files/uploads.js").Job | null} [job] The message waits for its file.
  */
 
@@ -34,7 +34,7 @@ const WAITING_FILES_MAX = 100;
 const PAYLOAD_LENGTH_MAX = 65_536;
 /** The server removes a file whose message does not come. So an older message checks its file. */
 const FILE_TRUSTED_MS = 600_000;
-/** While a message waits longer, a new group may take over the id of its group. */
+/** While a message waits longer, a new group or person may take over the id of its receiver. */
 const LIFE_TRUSTED_MS = 2_000;
 
 export class Outbox {
@@ -208,9 +208,9 @@ export class Outbox {
             continue;
           }
           if (room.row.life > life) {
-            throw new ChatError("disbanded", "the group was disbanded", {
-              reason: DISBANDED,
-            });
+            throw room.channel.type === PERSON
+              ? new ChatError("user_deleted", "the account was deleted")
+              : new ChatError("disbanded", "the group was disbanded", { reason: DISBANDED });
           }
         }
         const fileId = age > FILE_TRUSTED_MS && fileIdIn(message.file?.url);

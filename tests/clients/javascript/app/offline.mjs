@@ -113,6 +113,25 @@ const CASES = {
     later.close();
   },
 
+  async unsentToErasedPerson(uid) {
+    const { store, chat } = await storedGroup(uid, ["secret words"]);
+    const peer = `${uid}-peer`;
+    await backend("/message/send", { from_uid: peer, channel_id: uid, channel_type: 1, payload: btoa("hi") });
+    await keeps(store, `"channel_id":"${peer}"`);
+    chat.close();
+    const later = await withoutNetwork(uid, store);
+    const talk = later.person(peer);
+    const unsent = talk.send("words for the former owner");
+    await backend("/user/erase", { uid: peer });
+    await backend("/user/profile_set", { uid: peer, name: "Next Owner" });
+    await new Promise((resolve) => setTimeout(resolve, 2_000)); // A fresh message gets no check.
+    later.goOnline();
+    await becomes(() => unsent.problem?.code, "user_deleted");
+    const fresh = talk.send("words for the next owner");
+    await becomes(() => fresh.sequence, 2);
+    later.close();
+  },
+
   async firstAnswer(uid) {
     const chat = await online(uid);
     const peer = { uid: `${uid}-peer`, name: "Pia Private" };

@@ -60,6 +60,20 @@ def test_no_message_of_a_user_reaches_the_uid_until_it_has_a_token(name, kind):
         assert rig.write(ada, name, channel_type=kind) == 1
 
 
+def test_an_erasure_raises_life_only_in_the_chats_in_which_the_person_wrote():
+    def lives(uid):
+        rows = rig.ask(uid, "/conversation/overview").json()["conversations"]
+        return [row.get("life", 0) for row in rows]
+
+    with rig_with_erased_bob() as rig:
+        for uid in ("bob", "kim"):
+            rig.log_in(uid)
+        assert rig.write(rig.connect("kim"), "bob") == rig.write(rig.connect("ada"), "bob") == 1
+        assert (lives("ada"), lives("kim"), lives("bob")) == ([2], [0], [0, 0])
+        rig.done("/user/erase", uid="bob")
+        assert (lives("ada"), lives("kim")) == ([3], [0])
+
+
 def test_older_defaults_show_the_deletion_and_store_the_message():
     with rig_with_erased_bob('\ndefaults = "0.8"') as rig:
         (row,) = rig.ask("ada", "/conversation/overview").json()["conversations"]

@@ -269,7 +269,8 @@ class Summary(Value, frozen=True):
     first_kept: int = 1
     """Retention has removed the messages before this sequence number."""
     generation: int = 0
-    """The number of former groups with the channel's id."""
+    """The number of former groups with the channel's id. In a person channel: the last sequence
+    number before the other user's erasure."""
 
 
 class HeadView(Value, frozen=True):
