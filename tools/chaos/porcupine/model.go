@@ -43,13 +43,13 @@ type message struct {
 var noMessage = &message{}
 
 var model = porcupine.Model{
-	Init: func() interface{} { return state{last: noMessage} },
-	Step: func(before, input, _ interface{}) (bool, interface{}) {
+	Init: func() any { return state{last: noMessage} },
+	Step: func(before, input, _ any) (bool, any) {
 		return step(before.(state), input.(operation))
 	},
-	Equal:             func(a, b interface{}) bool { return equal(a.(state), b.(state)) },
-	DescribeOperation: func(input, _ interface{}) string { return input.(operation).String() },
-	DescribeState:     func(s interface{}) string { return s.(state).String() },
+	Equal:             func(a, b any) bool { return equal(a.(state), b.(state)) },
+	DescribeOperation: func(input, _ any) string { return input.(operation).String() },
+	DescribeState:     func(s any) string { return s.(state).String() },
 }
 
 // step returns whether the guarantees allow the response in this state, and the next state.
@@ -131,7 +131,7 @@ func equal(a, b state) bool {
 }
 
 func without(members, member string) (rest []string) {
-	for _, one := range strings.Fields(members) {
+	for one := range strings.FieldsSeq(members) {
 		if one != member {
 			rest = append(rest, one)
 		}
