@@ -23,13 +23,14 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.channels import is_topic, named_in
+from zmqim.chat.channels import is_topic, named_in, peer_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.history.rows import is_deleted, size_of_messages
 from zmqim.chat.features.members.rows import MembershipRow
 from zmqim.chat.features.messages.model import MessageRow, StreamView
 from zmqim.chat.features.overview.mentions import is_member
+from zmqim.chat.features.owners.starts import own_start
 from zmqim.chat.features.rooms.model import WATCHER
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
@@ -101,6 +102,16 @@ class MessageReader:
     def first(self) -> int:
         """The first sequence number that exists, and that the reader may see."""
         return max(self.first_kept, self.hidden_upto + 1)
+
+    @property
+    def generation(self) -> int:
+        """A number that grows when the channel's id names another group or person. The erasure of
+        a person who never wrote here stays hidden, because the reader may be a stranger."""
+        head = self.channel.head
+        if head.floors and head.channel_type == ChannelType.PERSON:
+            peer = peer_of(head.channel_id, self.person)
+            return own_start(head, peer) if peer in head.senders else 0
+        return 0 if head.generation is None else head.generation.number
 
     @property
     def events_upto(self) -> int:

@@ -3,12 +3,8 @@ threads."""
 
 from __future__ import annotations
 
-from zmqim.chat.channels import peer_of
-from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.conversations.model import Summary
 from zmqim.chat.features.groups.rows import group_of
-from zmqim.chat.features.owners.starts import own_start
-from zmqim.chat.machine.rows.heads import Head
 from zmqim.chat.reading.reader import MessageReader
 from zmqim.chat.reading.unread import UnreadMessages
 from zmqim.chat.roles import MEMBER
@@ -33,14 +29,5 @@ def summary_of(reader: MessageReader, unread: UnreadMessages) -> Summary:
         badges,
         unread.falls_at_ms,
         reader.first_kept,
-        _generation_of(head, uid),
+        reader.generation,
     )
-
-
-def _generation_of(head: Head, uid: str) -> int:
-    """Return a number that grows when the channel's id names another group or person. The erasure
-    of a person who never wrote here stays hidden, because `uid` may be a stranger."""
-    if head.floors and head.channel_type == ChannelType.PERSON:
-        peer = peer_of(head.channel_id, uid)
-        return own_start(head, peer) if peer in head.senders else 0
-    return 0 if head.generation is None else head.generation.number
