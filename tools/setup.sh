@@ -22,13 +22,15 @@ if [[ $OSTYPE != linux* ]]; then
     exit 1
 fi
 
-# Prints the first Python that is new enough, or nothing. Set PYTHON to choose another one.
+# Prints the Python of .venv, or else Python 3.15, or else an older one that runs zmqim, or nothing.
+# Set PYTHON to choose another one for a new .venv.
 #
-# The Python of a distribution comes first, because it was optimized with a profile. pyenv compiles
-# without one by default, and then zmqim needs a quarter more processor time.
+# The Python of a distribution comes before that of the PATH, because it was optimized with a
+# profile. pyenv compiles without one by default, and then zmqim needs a quarter more processor time.
 suitable_python() {
     local candidate modules
-    for candidate in "${PYTHON:-}" /usr/bin/python3.{11,12} python3.11 python3 python3.12 python3.13; do
+    for candidate in "$(readlink -e .venv/bin/python)" "${PYTHON:-}" {/usr/bin/,}python3.15 \
+        /usr/bin/python3.{11,12} python3 python3.{14,13,12,11}; do
         modules=sys
         case $candidate in /usr/bin/*) modules="sys, venv, ensurepip" ;; esac
         if "$candidate" -c "import $modules; sys.exit(sys.version_info < (3, 11))" 2>/dev/null; then
@@ -252,9 +254,10 @@ pip_install() {
         --disable-pip-version-check "$@"
 }
 
-# Prints the pins that should have a wheel. PyPI has no wheel of http-ece, and few of plyvel.
+# Prints the pins that should have a wheel. PyPI has no wheel of http-ece, few of plyvel, and none
+# of lru-dict and pyahocorasick for Python 3.15.
 pins_with_wheels() {
-    grep -Ev '^(#|http-ece==|plyvel==)' "$pins"
+    grep -Ev '^(#|(http-ece|plyvel|lru-dict|pyahocorasick)==)' "$pins"
 }
 
 # Removes each pin that has no wheel for this Python, if another version of its library has one.
@@ -344,6 +347,8 @@ case $wanted in
         [ "$wanted" = server ] || extra='[test]'
         # Older versions of pip lack --build-constraint, and are slower.
         pip_install --compile 'pip>=25.3'
+        # The build of lru-dict demands another setuptools than our pin, so it comes first.
+        pip_install --constraint deploy/constraints.txt lru-dict
         install_libraries -e ".$extra"
         touch .venv/.server
         ;;
