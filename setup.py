@@ -196,7 +196,8 @@ def written_in_c() -> list[Extension]:
         return []
     name = "zmqim.wkproto.native_cipher"
     source = name.replace(".", "/") + ".c"
-    return [Extension(name, [source], libraries=["m"], extra_compile_args=["-O3"], optional=True)]
+    options = ["-O3", "-std=gnu2x"]  # C23, by the name that Debian 12's GCC also knows.
+    return [Extension(name, [source], libraries=["m"], extra_compile_args=options, optional=True)]
 
 
 def modules_of(package: str) -> list[Path]:

@@ -4,11 +4,12 @@
 #   tests     also the tools of `make test` and `make check`
 #   compiler  a C compiler for `make compiled`
 #   docs      Sphinx, for `make docs`
-#   all       what only `make test-all` needs: Node.js, three browsers, iptables, FUSE,
+#   all       what only `make test-all` needs: three browsers, iptables, FUSE,
 #             libfaketime, promtool, SeaweedFS, restic, coturn, receivers of notifications, the
-#             schemas of files for deploying, twine, actionlint, Go and Porcupine
-#   generated what `make test-generated` needs: Java, Maven, Go and Node.js
+#             schemas of files for deploying, twine, actionlint and Porcupine
+#   generated what `make test-generated` needs
 #   deploy    what `make test-deploy` needs: Podman, qemu, Kubernetes and Chromium
+# `all` and `generated` expect Node.js, Go, Java and Maven on the PATH.
 # As root the script installs the Debian packages that are missing. Another user gets the line that
 # installs them.
 # The libraries get the versions of deploy/constraints.txt, or with ZMQIM_NEWEST=1 the newest ones.
@@ -94,10 +95,6 @@ look() {
             need "$name-dev" has_headers
             ;;
         all)
-            need nodejs command -v node
-            need npm command -v npm
-            need default-jdk-headless command -v javac
-            need maven command -v mvn
             need chromium command -v chromium
             need chromium-headless-shell command -v chromium-headless-shell
             need firefox-esr command -v firefox-esr
@@ -118,14 +115,6 @@ look() {
             need jq command -v jq
             need debootstrap command -v debootstrap
             need buildah command -v buildah
-            need golang-go command -v go
-            ;;
-        generated)
-            need nodejs command -v node
-            need npm command -v npm
-            need default-jdk-headless command -v javac
-            need maven command -v mvn
-            need golang-go command -v go
             ;;
         deploy)
             for program in buildah catatonit chromium chromium-headless-shell crun curl debootstrap \
@@ -141,6 +130,25 @@ look() {
             need aardvark-dns test -x /usr/lib/podman/aardvark-dns
             ;;
     esac
+}
+
+# need_version NAME VERSION COMMAND...: notes a tool as missing if the command prints an older
+# version, or none.
+need_version() {
+    local name=$1 oldest=$2 pattern='[0-9]+(\.[0-9]+)*'
+    shift 2
+    [[ $("$@" 2>/dev/null) =~ $pattern ]] && printf '%s\n' "$oldest" "${BASH_REMATCH[0]}" | sort -CV &&
+        return
+    echo "The tests need $name $oldest or later on the PATH." >&2
+    missing+=("$name")
+}
+
+# Debian's packages of these tools are too old, so the script does not install them.
+need_languages() {
+    need_version Node.js 26 node --version
+    need_version Go 1.27 go version
+    need_version Java 25 javac --version
+    need_version Maven 3.10 mvn --batch-mode --quiet --version
 }
 
 # Runs a command and shows its output only if the command fails.
@@ -356,6 +364,8 @@ case $wanted in
         install_deploy_programs
         ;;
     generated)
+        need_languages
+        [ ${#missing[@]} -eq 0 ] || exit 1
         (cd tests/clients && npm install --silent --no-audit --no-fund)
         ;;
     docs)
@@ -363,6 +373,7 @@ case $wanted in
         install_extra docs
         ;;
     all)
+        need_languages
         echo "Installing the schemas of Docker Compose and Kubernetes ..."
         install_extra schemas
         echo "Installing the tools that build and check the packages ..."
@@ -376,7 +387,7 @@ case $wanted in
         install_newest_restic
         install_actionlint
         install_receivers
-        if command -v go >/dev/null; then
+        if [[ " ${missing[*]} " != *" Go "* ]]; then
             echo "Building the checker Porcupine ..."
             quietly .venv/bin/python -m tools.chaos.porcupine.checker
         fi

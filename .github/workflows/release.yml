@@ -41,14 +41,14 @@ jobs:
     needs: version
     strategy:
       matrix:
-        python: [cp311, cp312, cp313] # Other Pythons install the plain wheel.
+        python: [cp311, cp312, cp313, cp314, cp315] # Other Pythons install the plain wheel.
         processor: [x86_64, aarch64]
     runs-on: ${{ matrix.processor == 'aarch64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.13"
+          python-version: "3.15"
       - name: Build and try a compiled wheel, as pyproject.toml says
         run: |
           pip install 'cibuildwheel~=4.4'
@@ -66,10 +66,10 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.13"
+          python-version: "3.15"
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - name: Build the sdist, and from it the plain wheel
         run: |
           pip install build twine
@@ -167,7 +167,7 @@ jobs:
           name: release-npm
       - uses: actions/setup-node@v5
         with:
-          node-version: 24 # A trusted publisher needs npm 11.5.1 or later.
+          node-version: 26
           registry-url: https://registry.npmjs.org
       - run: npm publish ./*.tgz
 
@@ -205,7 +205,8 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.12" # PyPI has no wheel of plyvel for later versions.
+          python-version: "3.15"
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq libleveldb-dev # for plyvel
       - run: make docs PYTHON=python
       - uses: actions/upload-pages-artifact@v5
         with:

@@ -55,8 +55,11 @@ PLACES: Final = (
 """The tests of what programs see. A release has only some of these places."""
 REASONS: Final = ROOT / "tests" / "released.toml"
 _PLUG_IN: Final = "released_failures"
-_LATER_DEPRECATIONS: Final = "ignore::DeprecationWarning"
-"""A library can deprecate a call after the release, whose tests then cannot change any more."""
+_LATER_WARNINGS: Final = (
+    "-Wignore::DeprecationWarning",
+    "-Wignore:It looks like `register_random`",
+)
+"""A library can start to warn after the release, whose tests then cannot change any more."""
 
 
 def main() -> int:
@@ -111,7 +114,7 @@ def _failures(folder: Path, places: list[str], jobs: int, *options: str) -> list
     words = [
         sys.executable, "-m", "pytest", "-p", _PLUG_IN, f"--failures={report}", *options,
         "-n", str(jobs), "--dist=loadfile", "--continue-on-collection-errors",
-        "-W", _LATER_DEPRECATIONS, *places,
+        *_LATER_WARNINGS, *places,
     ]  # fmt: skip
     done = subprocess.run(
         words, cwd=folder, env=os.environ | {"PYTHONPATH": str(folder)}, check=False

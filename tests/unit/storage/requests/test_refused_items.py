@@ -127,7 +127,8 @@ def with_unknown_field(value: object, depth: int, level: bytes = b"\x91") -> msg
     [(HELLO, ItemKind.WRITE), (HELLO, ItemKind.TRANSIENT), (Probe(), ItemKind.READ)],
 )
 def test_an_item_that_is_too_deep_to_decode_is_refused(value: object, kind: ItemKind) -> None:
-    assert refusal_of(with_unknown_field(value, 100_000), kind).startswith("not a")
+    # From Python 3.14 on, only the size of the stack limits the depth.
+    assert refusal_of(with_unknown_field(value, 1_000_000), kind).startswith("not a")
     assert not refusal_of(with_unknown_field(value, 200), kind)
 
 
