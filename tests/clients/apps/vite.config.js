@@ -1,4 +1,4 @@
 export default {
-  esbuild: { jsx: "automatic" },
-  build: { minify: false, rollupOptions: { input: ["./react/index.html", "./vue/index.html"] } },
+  oxc: { jsx: { runtime: "automatic" } },
+  build: { minify: false, rolldownOptions: { input: ["./react/index.html", "./vue/index.html"] } },
 };

@@ -1,6 +1,6 @@
 // The browser's side of test_markdown.py.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import MarkdownIt from "markdown-it";
 
 import { Markdown } from "/components/markdown/index.js";
