@@ -7,8 +7,10 @@
 
   <properties>
     <openapi>http://127.0.0.1:5001/me/docs/openapi.json</openapi>
-    <kotlin.version>2.2.21</kotlin.version>
+    <kotlin.version>2.5.0</kotlin.version>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
+    <!-- For the terminal program. An Android app compiles these sources with its own target. -->
+    <kotlin.compiler.jvmTarget>25</kotlin.compiler.jvmTarget>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
 
@@ -16,7 +18,7 @@
     <dependency>
       <groupId>com.squareup.okhttp3</groupId>
       <artifactId>okhttp-jvm</artifactId>
-      <version>5.3.2</version>
+      <version>5.5.1</version>
     </dependency>
     <dependency>
       <groupId>com.squareup.moshi</groupId>
@@ -28,6 +30,12 @@
       <artifactId>moshi-adapters</artifactId>
       <version>1.15.2</version>
     </dependency>
+    <!-- Otherwise Maven takes the older version that OkHttp names. -->
+    <dependency>
+      <groupId>org.jetbrains.kotlin</groupId>
+      <artifactId>kotlin-stdlib</artifactId>
+      <version>${kotlin.version}</version>
+    </dependency>
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-reflect</artifactId>
@@ -37,7 +45,7 @@
     <dependency>
       <groupId>org.json</groupId>
       <artifactId>json</artifactId>
-      <version>20250517</version>
+      <version>20261213</version>
     </dependency>
   </dependencies>
 
@@ -74,7 +82,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.11.0</version>
       </plugin>
     </plugins>
   </build>

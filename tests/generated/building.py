@@ -104,16 +104,14 @@ def compile_kotlin() -> None:
 def compile_java() -> None:
     sources = [*BUILT.glob("java-*/src/main/java/**/*.java"), HERE / "Caller.java"]
     options = [f"-J{option}" for option in JAVA_OPTIONS]
-    run(
-        "javac", *options, "-encoding", "UTF-8", "-cp", CLASS_PATH, "-d", "target/classes", *sources
-    )
+    run("javac", *options, "--release", "25", "-cp", CLASS_PATH, "-d", "target/classes", *sources)
 
 
 def compile_go() -> None:
     for name in DOCUMENTS:
         folder = BUILT / f"go-{name}"
-        # Only the generated tests need the modules and the newer Go that the generator names.
-        (folder / "go.mod").write_text("module client\n\ngo 1.18\n")
+        # Only the generated tests need the modules that the generator names.
+        (folder / "go.mod").write_text("module client\n\ngo 1.27\n")
         run("go", "build", ".", folder=folder)
 
 

@@ -6,18 +6,19 @@
   <version>0</version>
   <properties>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
+    <kotlin.compiler.jvmTarget>25</kotlin.compiler.jvmTarget>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencies>
     <dependency>
       <groupId>com.squareup.okhttp3</groupId>
       <artifactId>okhttp-jvm</artifactId>
-      <version>5.3.2</version>
+      <version>5.5.1</version>
     </dependency>
     <dependency>
       <groupId>com.squareup.okhttp3</groupId>
       <artifactId>logging-interceptor</artifactId>
-      <version>5.3.2</version>
+      <version>5.5.1</version>
     </dependency>
     <dependency>
       <groupId>com.squareup.moshi</groupId>
@@ -29,15 +30,21 @@
       <artifactId>moshi-adapters</artifactId>
       <version>1.15.2</version>
     </dependency>
+    <!-- Otherwise Maven takes the older version that OkHttp names. -->
+    <dependency>
+      <groupId>org.jetbrains.kotlin</groupId>
+      <artifactId>kotlin-stdlib</artifactId>
+      <version>2.5.0</version>
+    </dependency>
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-reflect</artifactId>
-      <version>2.2.21</version>
+      <version>2.5.0</version>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
-      <version>2.10.1</version>
+      <version>2.15.0</version>
     </dependency>
     <dependency>
       <groupId>io.gsonfire</groupId>
@@ -49,6 +56,7 @@
       <artifactId>jsr305</artifactId>
       <version>3.0.2</version>
     </dependency>
+    <!-- The Java clients import javax.annotation, which later versions lack. -->
     <dependency>
       <groupId>jakarta.annotation</groupId>
       <artifactId>jakarta.annotation-api</artifactId>
@@ -57,7 +65,7 @@
     <dependency>
       <groupId>org.openapitools</groupId>
       <artifactId>jackson-databind-nullable</artifactId>
-      <version>0.2.10</version>
+      <version>0.2.13</version>
     </dependency>
   </dependencies>
   <build>
@@ -65,7 +73,7 @@
       <plugin>
         <groupId>org.jetbrains.kotlin</groupId>
         <artifactId>kotlin-maven-plugin</artifactId>
-        <version>2.2.21</version>
+        <version>2.5.0</version>
         <configuration>
           <sourceDirs>
             <sourceDir>kotlin-backend/src/main/kotlin</sourceDir>
@@ -74,7 +82,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.11.0</version>
       </plugin>
     </plugins>
   </build>
