@@ -28,6 +28,7 @@ from helpers.schemas import watch
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
+from zmqim.base.disk.stat_errors import raise_stat_errors
 from zmqim.base.version import is_compiled
 
 collect_ignore = ["deployments"]  # Only `make test-deploy` names this folder.
@@ -49,6 +50,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     surroundings.reset()
+    raise_stat_errors()  # as in each process of zmqim
     gc.set_threshold(*GC_THRESHOLDS)
     _configure_hypothesis()
     if os.environ.get("ZMQIM_COMPILED") == "1":  # make test-compiled

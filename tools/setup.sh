@@ -238,7 +238,7 @@ install_receivers() {
     npm install --silent --no-audit --no-fund --prefix "$folder" web-push-testing@1.2.2
     MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" quietly mvn --batch-mode \
         --file tests/helpers/notifications/pom.xml -DoutputDirectory="$folder" \
-        org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies
+        org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies
 }
 
 # Installs the programs of tests/deployments that Debian lacks, beside the images of these tests.

@@ -41,6 +41,10 @@ def child_command(name: str, *arguments: str) -> list[str]:
 
 def run_child(name: str) -> None:
     """Run a child in this process, with the arguments in `sys.argv`."""
+    # Pillow imports lazily on Python 3.15, but the sandbox cannot import, and an upgrade replaces
+    # the files. The standard library may need its lazy imports to break cycles.
+    if hasattr(sys, "set_lazy_imports_filter"):
+        sys.set_lazy_imports_filter(lambda by, *_: by.partition(".")[0] in sys.stdlib_module_names)
     runpy.run_module(MODULES[name], run_name="__main__", alter_sys=True)
 
 

@@ -148,6 +148,7 @@ from typing import Any, TextIO
 
 from docopt import DocoptExit, docopt
 
+from zmqim.base.disk.stat_errors import raise_stat_errors
 from zmqim.base.formats.toml_tables import did_you_mean
 from zmqim.base.system.paths import check_local
 from zmqim.base.version import version_text
@@ -216,6 +217,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     `argv` None means the real command line. Only then does this function also adjust the process:
     its Python mode, standard streams, umask and priority.
     """
+    raise_stat_errors()
     words = list(sys.argv[1:] if argv is None else argv)
     if argv is None:
         _restart_python_if_needed()

@@ -24,7 +24,7 @@ def by_collection():
 """
 """The measured module. Each function returns the number of its line."""
 FILES = {
-    ".coveragerc": "[run]\npatch = subprocess\ninclude = used.py\n",
+    ".coveragerc": "[run]\nbranch = True\npatch = subprocess\ninclude = used.py\n",
     "used.py": USED,
     "conftest.py": """
 from coverage import Coverage

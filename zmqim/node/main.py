@@ -33,6 +33,7 @@ from typing import TYPE_CHECKING
 from docopt import docopt
 
 from zmqim.base.disk.files import sync_name
+from zmqim.base.disk.stat_errors import raise_stat_errors
 from zmqim.base.system.resolver import RESOLVER
 from zmqim.base.system.scheduling import go_first
 from zmqim.base.system.wall_clock import CLOCK
@@ -74,6 +75,7 @@ def main() -> int:
     """Run one process until it is told to stop, and return its exit code."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     faulthandler.enable()
+    raise_stat_errors()
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     arguments = docopt(__doc__ or "")
     data = DataFolder(arguments["--data"])

@@ -20,6 +20,7 @@ from helpers.real.running_cluster import wait_for
 
 COMMAND_SECONDS_MAX = 180
 CLONE_NEWNET = 0x40000000
+PIDFD_OPEN = 434
 NAMESPACES = ("--net", "--mount", "--pid", "--uts")
 BOOT = """
 hostname "$1"
@@ -128,7 +129,9 @@ class Machine(Shell):
         with self._first.stdout as output:
             assert output.readline() == b"booted\n"
         self.pid = int(Path(f"/proc/{self._first.pid}/task/{self._first.pid}/children").read_text())
-        self._first_ends = os.pidfd_open(self.pid)
+        # conda-forge's Python lacks os.pidfd_open.
+        self._first_ends = ctypes.CDLL(None).syscall(PIDFD_OPEN, self.pid, 0)
+        assert self._first_ends >= 0
 
     def start(self, command):
         """Start a shell command without a terminal. Return the file that gets its output."""

@@ -64,8 +64,10 @@ echo $!
 SSH = r"""#!/bin/sh -e
 server=$(cat "/run/$1")
 shift
+# Without SSL_CERT_FILE, a Python from conda-forge trusts its own list of authorities.
 exec nsenter -t "$server" --mount --net --uts \
-    env -i HOME=@HOME@ PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin sh -c "cd; $*"
+    env -i SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt \
+    HOME=@HOME@ PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin sh -c "cd; $*"
 """
 APT_GET = r"""#!/bin/sh -e
 # Accepts a list of packages, and notes it.

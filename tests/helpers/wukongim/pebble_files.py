@@ -1,8 +1,8 @@
 """Writes folders in Pebble's format. A write is (kind, key, value). Later writes are newer."""
 
 import struct
-from itertools import count
-from os.path import commonprefix
+from itertools import count, takewhile
+from operator import eq
 
 import cramjam
 import google_crc32c
@@ -62,7 +62,7 @@ def table_bytes(points, ranges, block_keys):
     def add_block(pairs):
         block, before = bytearray(), b""
         for key, value in pairs:
-            shared = len(commonprefix([before, key]))  # noqa: RUF071 (keys are no paths)
+            shared = sum(takewhile(bool, map(eq, before, key)))
             block += varints(shared, len(key) - shared, len(value)) + key[shared:] + value
             before = key
         packed = bytes(cramjam.snappy.compress_raw(block + struct.pack("<II", 0, 1)))

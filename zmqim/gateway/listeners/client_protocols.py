@@ -28,6 +28,8 @@ from zmqim.wkproto.encrypted import SharedRecv
 from zmqim.wkproto.packets import FromServer, Recv, Recvack, Sendack
 
 _PERSON: Final = int(ChannelType.PERSON)
+_TCP_NOTSENT_LOWAT: Final = 25
+"""Linux's number of this option. A Python that was built for an old glibc lacks the name."""
 CLOSE_GRACE_SECONDS: Final = 3.0
 """Maximum time that a client has to read the last packets after the gateway closed its connection.
 When reached: the gateway aborts the connection."""
@@ -43,7 +45,7 @@ def bound_unsent_bytes(transport: asyncio.BaseTransport) -> None:
     connection = transport.get_extra_info("socket")
     if connection is not None:
         with suppress(OSError):
-            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, VIEWER_BYTES_MAX)
+            connection.setsockopt(socket.IPPROTO_TCP, _TCP_NOTSENT_LOWAT, VIEWER_BYTES_MAX)
 
 
 class Sharing:

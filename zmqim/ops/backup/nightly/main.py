@@ -16,6 +16,7 @@ from threading import Thread
 
 import msgspec
 
+from zmqim.base.disk.stat_errors import raise_stat_errors
 from zmqim.base.system.scheduling import take_usual_slices
 from zmqim.errors import EXIT_INTERRUPTED, EXIT_OK
 from zmqim.node.nightly.record import Job
@@ -30,6 +31,7 @@ def main(data: str, job: str) -> int:
     """Run the backup steps in `job` (a `Job` as JSON) for the data folder `data`, at a low
     priority. Return the exit code."""
     os.umask(0o077)  # A backup has everybody's messages.
+    raise_stat_errors()
     take_usual_slices()
     os.nice(_NICENESS)
     with suppress(
