@@ -6,6 +6,7 @@ import os
 import signal
 import subprocess
 import sys
+import threading
 from types import SimpleNamespace
 
 import pytest
@@ -180,10 +181,12 @@ async def test_other_bytes_are_no_picture(picture_of, maker):
 
 @pytest.mark.promise("P17")
 async def test_a_picture_waits_for_only_one_picture_of_another_user(maker, monkeypatch):
-    decoded = []
-    monkeypatch.setattr(maker, "_ask", decoded.append)
+    decoded, all_wait = [], threading.Event()
+    monkeypatch.setattr(maker, "_ask", lambda file: all_wait.wait() and decoded.append(file))
     spools = [SimpleNamespace(head=b"GIF89a", file=uid) for uid in ("eve", "eve", "eve", "ann")]
-    await asyncio.gather(*(maker.of(spool, spool.file) for spool in spools))
+    pictures = asyncio.gather(*(maker.of(spool, spool.file) for spool in spools))
+    asyncio.get_running_loop().call_soon(all_wait.set)
+    await pictures
     assert decoded == ["eve", "ann", "eve", "eve"]
 
 
