@@ -109,8 +109,8 @@ const USUAL_ANSWER_MS = 1_000;
  *
  * A failed message stays in `messages` until `retry`, `discard` or a restart. `offlineCopy` keeps
  * it longer. If a new group takes the id of a disbanded group, the waiting messages fail with the
- * code `disbanded`. If a person who wrote in a direct chat is erased, they fail with `user_deleted`,
- * so that the uid's next owner does not get them.
+ * code `disbanded`. If both users wrote in a direct chat and the other is erased, they fail with
+ * `user_deleted`, so that the uid's next owner does not get them.
  */
 export class Chat {
   #session;

@@ -116,6 +116,8 @@ const CASES = {
   async unsentToErasedPerson(uid) {
     const { store, chat } = await storedGroup(uid, ["secret words"]);
     const peer = `${uid}-peer`;
+    // The clean-up would drop a chat in which only the erased user wrote.
+    await backend("/message/send", { from_uid: uid, channel_id: peer, channel_type: 1, payload: btoa("hello") });
     await backend("/message/send", { from_uid: peer, channel_id: uid, channel_type: 1, payload: btoa("hi") });
     await keeps(store, `"channel_id":"${peer}"`);
     chat.close();
@@ -128,7 +130,7 @@ const CASES = {
     later.goOnline();
     await becomes(() => unsent.problem?.code, "user_deleted");
     const fresh = talk.send("words for the next owner");
-    await becomes(() => fresh.sequence, 2);
+    await becomes(() => fresh.sequence, 3);
     later.close();
   },
 
