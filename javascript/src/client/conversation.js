@@ -528,7 +528,10 @@ export class Conversation {
     });
     const quoted = replyTo?.id ? "" : replyTo?.number;
     const room = this.#room;
-    const life = room.hasRow ? (room.row.life ?? 0) : undefined;
+    // In a direct chat, `life` is the last sequence before an erasure. Only a new erasure counts.
+    const life = room.hasRow
+      ? Math.max(room.row.life ?? 0, (this.type === PERSON ? (room.preview?.sequence ?? 0) : 0) - 1)
+      : undefined;
     this.#session.outbox.add({ room, message, quoted, job, life });
     return message;
   }

@@ -10,6 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zmqim import limits
+from zmqim.base.formats.toml_tables import Document
 from zmqim.chat.codes import ChannelType
 from zmqim.errors import TopologyError, UsageError
 from zmqim.topology import Topology, find, is_loopback, load, parse, shipped, shipped_names
@@ -170,6 +171,21 @@ def test_a_sign_that_looks_right_is_named_with_its_line(typed: str, line: int, w
     found, key, description = only_fault(typed)
     assert (found, key) == (line, "TOML")
     assert words in description
+
+
+@pytest.mark.parametrize(
+    "value", ["{ a = 1, }", "[{ a = 1,\nb = 2 }]", '"\\e"', '"""\\x41"""', "07:30", "{ # why\n}"]
+)
+def test_toml_that_only_a_later_python_reads_is_rejected(value: str) -> None:
+    assert [one[:2] for one in Document(f"\nkey = {value}\n").faults] == [(2, "TOML")]
+
+
+@pytest.mark.parametrize(
+    "value",
+    ["{ a = [\n1,\n] }", '{ a = """\n,}""" }', "'\\e'", '"\\\\x"', "1 # {", "07:30:00", "[1,\r\n]"],
+)
+def test_toml_that_only_looks_newer_is_read(value: str) -> None:
+    assert not Document(f"key = {value}\nat = 2020-01-01T07:30:00+08:00\n").faults
 
 
 def test_signs_beyond_ascii_may_stand_in_strings_and_comments() -> None:

@@ -24,6 +24,8 @@ _STRING_OR_COMMENT = re.compile(
 )
 _HEADER = re.compile(r"\s*(\[\[?)\s*([\w.\- ]+?)\s*\]")
 _KEY = re.compile(r"\s*([\w.-]+)\s*=")
+_ESCAPE = re.compile(r"\\(.)", re.DOTALL)
+_BRACKET_OR_NEWER = re.compile(r"[][{}\n]|,[ \t]*}|(?<![\d:+-])\d\d:\d\d(?![\d:])|\\")
 _AT_LINE = re.compile(r" \(at (?:line (\d+), column \d+|end of document)\)$")
 _SHOWN_MAX = 60
 _QUOTATION_MARKS = dict.fromkeys("“”„‟«»", '"') | dict.fromkeys("‘’‚‛", "'")
@@ -53,6 +55,7 @@ class Document:
             self.faults += _signs(text) or scan.repeated or [self._syntax_fault(str(error))]
         else:
             self._lines = scan.lines
+            self.faults += _newer_syntax(text)
         self.root = Table(self, (), values)
 
     def _syntax_fault(self, said: str) -> Fault:
@@ -259,6 +262,26 @@ def odd_sign(text: str) -> str:
         if not sign.isascii() and unicodedata.normalize("NFKC", sign) != sign:
             return f"has a wrong character: {_describe_character(sign, is_in_address=True)}"
     return ""
+
+
+def _newer_syntax(text: str) -> list[Fault]:
+    """Return the first use of TOML 1.1 in a valid text. Only Python 3.15 reads that version, but
+    the text also goes to hosts and containers with an older Python."""
+
+    def blanked(found: re.Match[str]) -> str:
+        is_newer = found[0][0] == '"' and not {"e", "x"}.isdisjoint(_ESCAPE.findall(found[0]))
+        return ("\\" if is_newer else " " if found[0][0] == "#" else "_") * len(found[0])
+
+    opened = [""]
+    for found in _BRACKET_OR_NEWER.finditer(_STRING_OR_COMMENT.sub(blanked, text)):
+        if found[0] in "[{":
+            opened.append(found[0])
+        elif found[0] in "]}":
+            opened.pop()
+        elif found[0] != "\n" or opened[-1] == "{":
+            why = "write TOML 1.0: no line break or last comma in { }, no \\e or \\x, no HH:MM"
+            return [(text.count("\n", 0, found.start()) + 1, "TOML", why)]
+    return []
 
 
 class _Scan:

@@ -114,5 +114,5 @@ def _label_of(declared: str, name: str) -> str:
 @cache
 def _python_types() -> dict[str, str]:
     """Return Python's built-in table of media types by file extension. Unlike the system's table,
-    it is the same on each host."""
+    it depends on no installed package."""
     return MimeTypes().types_map[True]

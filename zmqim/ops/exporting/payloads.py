@@ -7,6 +7,10 @@ from typing import Final
 
 import msgspec
 
+from zmqim.chat.features.streams.snapshots import is_deep
+
+_DEPTH_READ: Final = 800
+"""Each version of Python can import JSON of this depth. Later ones can export a deeper one."""
 _TEXT_TYPE: Final = msgspec.Raw(b"1")
 _MALFORMED: Final = (msgspec.DecodeError, ValueError, RecursionError)
 _decode_members: Final = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
@@ -24,6 +28,8 @@ def content_of(payload: bytes, is_reply: bool, streamed: str | None) -> dict[str
         payload.decode()
         members = _decode_members(payload or b"{}" if streamed else payload)
     except _MALFORMED:
+        return {"payload_base64": payload}
+    if is_deep(payload, _DEPTH_READ):
         return {"payload_base64": payload}
     if is_reply:
         members.pop("thread", None)  # The root gets another sequence number in the next cluster.

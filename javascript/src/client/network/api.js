@@ -343,7 +343,7 @@ export class Api {
     const route = "ws_addr" in known ? known : await this.call("/route", null, 0);
     const { ws_addr: plain, wss_addr: secure } = route;
     if (!plain && !secure) {
-      throw new ChatError("no_listener", "the gateway has no WebSocket listener", { status: 0 });
+      throw new ChatError("no_listener", "the gateway has no ws:// listener", { status: 0 });
     }
     const named = this.base.startsWith("https:") ? secure : plain || secure;
     if (!named) {

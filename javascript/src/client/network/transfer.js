@@ -49,7 +49,7 @@ export async function postFile(url, login, { file, signal, onProgress }) {
   } catch (error) {
     if (error instanceof ChatError) throw error;
     if (signal?.aborted) throw new ChatError("cancelled", "the upload was cancelled");
-    throw new ChatError("unreachable", "the connection broke during the upload", { status: 0 });
+    throw new ChatError("unreachable", "the upload was cut off", { status: 0 });
   } finally {
     end();
     clearTimeout(timer);

@@ -134,6 +134,27 @@ const CASES = {
     later.close();
   },
 
+  async unsentToNextOwner(uid) {
+    const peer = `${uid}-peer`;
+    const write = (from_uid, channel_id) => backend("/message/send", { from_uid, channel_id, channel_type: 1, payload: btoa("hi") });
+    const { store, chat } = await storedGroup(uid, ["secret words"]);
+    await write(uid, peer);
+    await keeps(store, `"channel_id":"${peer}"`);
+    await backend("/user/erase", { uid: peer });
+    await backend("/user/profile_set", { uid: peer, name: "Next Owner" });
+    await write(peer, uid); // This raises `life`, but the push does not say so.
+    await becomes(() => chat.person(peer).last?.sequence, 2);
+    chat.link.sleep(); // The last changes must not wait for a timer.
+    await new Promise((resolve) => setTimeout(resolve, 500));
+    chat.close();
+    const later = await withoutNetwork(uid, store);
+    const answer = later.person(peer).send("words for the next owner");
+    await new Promise((resolve) => setTimeout(resolve, 2_000));
+    later.goOnline();
+    await becomes(() => answer.sequence, 3);
+    later.close();
+  },
+
   async firstAnswer(uid) {
     const chat = await online(uid);
     const peer = { uid: `${uid}-peer`, name: "Pia Private" };

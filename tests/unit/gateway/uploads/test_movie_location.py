@@ -14,7 +14,9 @@ from PIL import Image
 
 from zmqim.gateway.uploads.location import cleaner
 from zmqim.gateway.uploads.location.formats.movie import clean_movie
-from zmqim.gateway.uploads.location.work import Budget, Uncleanable
+from zmqim.gateway.uploads.location.formats.open_file import whole_file
+from zmqim.gateway.uploads.location.formats.pictures import clean_frame
+from zmqim.gateway.uploads.location.work import CLEANING_STEPS_MAX, Budget, Uncleanable
 from zmqim.gateway.uploads.picture import is_movie
 
 FRAMES = b"frames with \xa9xyz"
@@ -138,6 +140,21 @@ def test_covers_lose_their_location(tmp_path):
             after = rig.client.get(rig.stored(before)["url"]).content
             assert (b"secret" in before, b"secret" in after) == (True, False)
             assert (len(after), after.count(kept)) == (len(before), before.count(kept))
+
+
+def test_a_frame_in_which_the_budget_ends_is_not_erased(tmp_path):
+    outcomes = set()
+    for steps in range(200):
+        (tmp_path / "frame").write_bytes(picture("PNG"))
+        with (tmp_path / "frame").open("r+b") as file:
+            frame = whole_file(file.fileno())
+            frame.budget.spend(steps=CLEANING_STEPS_MAX - steps)
+            with suppress(Uncleanable):
+                clean_frame(frame)
+        after = (tmp_path / "frame").read_bytes()
+        assert b"IDAT" in after
+        outcomes.add(b"secret" in after)
+    assert outcomes == {True, False}
 
 
 def test_a_video_with_an_uncleanable_cover_loses_its_tags_and_has_a_fault(tmp_path):

@@ -65,7 +65,7 @@ def fault_of(event_type: int, payload: bytes) -> str:
     """Return the reason why `payload` does not fit this type of event, or ""."""
     if not payload:
         return "a delta needs a payload" if event_type in (_DELTA, _SNAPSHOT) else ""
-    if _is_deep(payload):
+    if is_deep(payload):
         return f"the payload is nested deeper than {DEPTH_MAX}"
     try:
         payload.decode()
@@ -93,17 +93,17 @@ def _fault_of_text(event_type: int, content: _Content) -> str:
     return ""
 
 
-def _is_deep(payload: bytes) -> bool:
-    """Return True if the JSON payload is nested deeper than DEPTH_MAX."""
+def is_deep(payload: bytes, depth_max: int = DEPTH_MAX) -> bool:
+    """Return True if the JSON payload is nested deeper than `depth_max`."""
     # The depth at which a decoder fails depends on its caller, but all
     # replicas must give the same answer.
-    if payload.count(b"{") + payload.count(b"[") <= DEPTH_MAX:
+    if payload.count(b"{") + payload.count(b"[") <= depth_max:
         return False
     depth = 0
     for token in _TOKENS.findall(payload):
         if token in (b"{", b"["):
             depth += 1
-            if depth > DEPTH_MAX:
+            if depth > depth_max:
                 return True
         elif token in (b"}", b"]"):
             depth -= 1

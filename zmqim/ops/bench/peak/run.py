@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import sys
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import Any, TypeVar
 
 import msgspec
@@ -41,11 +42,11 @@ class Worker:
     async def tell(self, line: bytes) -> None:
         """Write a line to the worker. Raise ZmqimError if the worker has ended."""
         assert self.process.stdin is not None
-        try:
+        with suppress(ConnectionError):
             self.process.stdin.write(line + b"\n")
             await self.process.stdin.drain()
-        except ConnectionError:
-            raise ZmqimError("A load worker ended too early.") from None
+        if self.process.stdin.is_closing():
+            raise ZmqimError("A load worker ended too early.")
 
     async def heard(self, kind: type[AnswerT], seconds: float) -> AnswerT:
         """Return the worker's next answer. Raise ZmqimError if the worker failed, and

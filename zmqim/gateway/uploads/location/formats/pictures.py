@@ -50,6 +50,11 @@ def clean_frame(frame: OpenFile) -> None:
     if format_of(head) == "jpeg":
         clean_preview(frame, 0, keep_harmless_entries)
     elif format_of(head) in ("png", "webp", "gif"):
-        frame.bulk(0, frame.size).clean_with(clean_cover)
+        frame.bulk(0, frame.size).clean_with(_clean_whole_frame)
     elif container_of(head) in ("tiff", "jp2"):
         raise Uncleanable
+
+
+def _clean_whole_frame(frame: memoryview, budget: Budget) -> None:
+    clean_cover(frame, budget)
+    budget.spend(steps=0)  # A frame in which the budget ended is not damaged, so keep its bytes.
