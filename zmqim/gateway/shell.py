@@ -369,6 +369,7 @@ class Shell:
             self._plugins.run(listener.stop_accepting)
         self._core.drain(_now())
         self._want_turn()
+        await asyncio.sleep(0)  # A webhook's task must first ask to store its position.
         while self._core.in_flight and _now() < deadline:
             await asyncio.sleep(0.01)
         self._core.close_all(_now())
