@@ -21,8 +21,9 @@ _SIMULATOR: Final = "tools/simulator"
 """It runs the cores of the later source, so it comes from that source too."""
 _MOVED_PATHS: Final = {
     "tests/clients/markdown/test_markdown.py": {"zmqim/pages": "javascript/src"},
+    "tests/clients/markdown/checks.js": {"import fc from": "import * as fc from"},  # fast-check 5
 }
-"""By test file: the folders of source files that it copies, with their present places."""
+"""By test file: the folders that it copies and the names that it imports, as they are now."""
 _GIT_PACKAGE: Final = "package.json"
 """The part of the product that lets npm install the client from git."""
 _SCHEMAS: Final = "tests/helpers/schemas"
@@ -64,7 +65,7 @@ def prepare(release: Path, source: Path) -> None:
         _copy(source, release, [_SIMULATOR])
     for name, moves in _MOVED_PATHS.items():
         for old, new in moves.items() if (release / name).exists() else ():
-            if (release / new).is_dir():
+            if (release / new).is_dir() or old.startswith("import "):
                 (release / name).write_text((release / name).read_text().replace(old, new))
 
 
