@@ -215,7 +215,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     """Run one command, print its error without a traceback, and return the exit code.
 
     `argv` None means the real command line. Only then does this function also adjust the process:
-    its Python mode, standard streams, umask and priority.
+    its Python mode, standard streams, umask and priority. In any case it calls `raise_stat_errors`.
     """
     raise_stat_errors()
     words = list(sys.argv[1:] if argv is None else argv)

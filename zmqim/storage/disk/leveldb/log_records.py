@@ -23,7 +23,7 @@ FULL, FIRST, MIDDLE, LAST = range(1, 5)
 def records_of(path: Path, bytes_max: int, end: int | None = None) -> Iterator[bytes]:
     """Yield the first `bytes_max` bytes of each record, up to the first incomplete one or to the
     offset `end`."""
-    with disk_errors(path), path.open("rb") as file:
+    with disk_errors(path), path.open("rb", buffering=BLOCK_BYTES) as file:
         left, head = path.stat().st_size if end is None else end, b""
         while left > 0:
             try:

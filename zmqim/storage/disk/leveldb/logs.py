@@ -19,7 +19,7 @@ from typing import Final, NamedTuple
 from zmqim.base.disk.files import disk_errors
 from zmqim.errors import DamagedData
 from zmqim.storage.disk.folder.damage import damaged
-from zmqim.storage.disk.leveldb.log_records import HEADER, records_of
+from zmqim.storage.disk.leveldb.log_records import BLOCK_BYTES, HEADER, records_of
 from zmqim.storage.disk.leveldb.manifest import LevelDbManifest, numbered_files, read_manifest
 
 BATCH: Final = Struct("<QI")
@@ -71,7 +71,7 @@ def _check_manifest(manifest: LevelDbManifest, first_log: Path) -> None:
 def _first_sequence(log: Path) -> int:
     """Return the sequence number of the first change in a log, or 0 if its first record is not
     whole."""
-    with disk_errors(log), log.open("rb") as file:
+    with disk_errors(log), log.open("rb", buffering=BLOCK_BYTES) as file:
         start = file.read(HEADER.size + BATCH.size)
         size = log.stat().st_size
     if len(start) < HEADER.size + BATCH.size:

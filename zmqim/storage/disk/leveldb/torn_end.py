@@ -102,7 +102,7 @@ def _tables_of(manifest: LevelDbManifest) -> set[str]:
 
 
 def _mapped(path: Path) -> mmap:
-    with path.open("rb") as file:
+    with path.open("rb", buffering=BLOCK_BYTES) as file:
         return mmap(file.fileno(), 0, access=ACCESS_READ)
 
 

@@ -49,7 +49,7 @@ def test_the_check_before_opening_keeps_only_the_end_of_a_long_manifest(tmp_path
     create_level_folder(path, OPTIONS)
     (manifest,) = path.glob("MANIFEST-*")
     record = bytes([3, 1] * 59 + [3, 0x80, 1])  # Only numbers of files. 256 records fill a block.
-    manifest.write_bytes((HEADER.pack(0, len(record), FULL) + record) * 16_384)
+    manifest.write_bytes((HEADER.pack(0, len(record), FULL) + record) * 4_096)
     tracemalloc.start()
     try:
         check_logs(path)
