@@ -3,8 +3,8 @@
 import errno
 import os
 import shutil
-import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from helpers.real.running_cluster import on_hosts, topology_text
@@ -116,7 +116,7 @@ def test_only_the_same_folder_may_come_back_and_only_soon(data, monkeypatch, the
 
     assert watch.check(topology, [NODE]) == ([], False)
     data.path.rename(data.path.with_name("away"))
-    with monkeypatch.context() as patch:
-        patch.setattr(time, "sleep", sleep)
-        patch.setattr(time, "monotonic", lambda: len(slept))
-        assert (watch.check(topology, [NODE]), len(slept)) == (verdict, waits)
+    # Only this module gets the clock, because threads of earlier tests may sleep too.
+    clock = SimpleNamespace(sleep=sleep, monotonic=lambda: len(slept))
+    monkeypatch.setattr("zmqim.node.supervising.data_watch.time", clock)
+    assert (watch.check(topology, [NODE]), len(slept)) == (verdict, waits)
