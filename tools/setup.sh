@@ -60,6 +60,12 @@ lacks_plyvel() {
         ! .venv/bin/python -c 'import plyvel' 2>/dev/null
 }
 
+# True where pip must compile lru-dict and pyahocorasick, which have no wheels for Python 3.15.
+lacks_other_wheels() {
+    "$python" -c 'import sys; sys.exit(sys.version_info < (3, 15))' &&
+        ! .venv/bin/python -c 'import lru, ahocorasick' 2>/dev/null
+}
+
 # True if Debian's packages for Python, such as python3-plyvel, work with the chosen Python.
 is_python_of_debian() {
     [ "$(command -v "$python")" -ef /usr/bin/python3 ]
@@ -85,8 +91,14 @@ look() {
                 need python3-plyvel "$python" -c 'import plyvel'
             elif lacks_plyvel; then
                 need g++ command -v g++
-                need "$name-dev" has_headers
                 need libleveldb-dev test -e /usr/include/leveldb/db.h
+            fi
+            if lacks_other_wheels; then
+                need gcc command -v cc
+                need libc6-dev test -e /usr/include/stdlib.h
+            fi
+            if lacks_other_wheels || { lacks_plyvel && ! is_python_of_debian; }; then
+                need "$name-dev" has_headers
             fi
             ;;
         compiler)

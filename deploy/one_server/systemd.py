@@ -82,10 +82,14 @@ class SystemdServer(Server):
     def install_program(self, *, is_beside: bool) -> None:
         folder = self._new_folder() if is_beside else self._link.resolve()
         run("python3", "-m", "venv", folder)
-        install: Words = [folder / "bin/pip", "install", f"{SOURCE}[notifications]"]
+        install: Words = [folder / "bin/pip", "install"]
         # pip splits these variables at spaces, and takes an address in place of a path.
         address = (SOURCE / "deploy/constraints.txt").as_uri()
-        run(*install, variables={"PIP_CONSTRAINT": address, "PIP_BUILD_CONSTRAINT": address})
+        pins = {"PIP_CONSTRAINT": address, "PIP_BUILD_CONSTRAINT": address}
+        # lru-dict has no wheel for Python 3.15, and its build demands another setuptools than our
+        # pin. This option, unlike the variables, does not apply to a build.
+        run(*install, "--constraint", address, "lru-dict")
+        run(*install, f"{SOURCE}[notifications]", variables=pins)
         run("sync", "--file-system", folder)  # No link may point to a half-written program.
         self.program = str(folder)
         self.give_folder(self.data)
