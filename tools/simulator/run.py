@@ -377,8 +377,8 @@ class Simulation:
             disk = Disk(self.world, self.plan.sync_us)
             new = StorageNode(self.cluster, name, disk, self.plan.sizes)
             new.topology = topology
-            if "clock_leap" in self.plan.faults:
-                new.check_clock()
+            if member := self.storages[0].clock:
+                new.check_clock().join(member)
             self.cluster.removed.discard(name)
             self.storages.append(new)
             self.everyone.append(new)

@@ -264,6 +264,8 @@ class BusEndpoint:
         self._wall_ms = 0
         self.hear_time: Callable[[int], object] = int
         """Gets the time in each heartbeat of a storage."""
+        self.tells_time = True
+        """False while the heartbeats of this process must carry 0 in place of its time."""
         self.doubts_time: Callable[[], bool] = bool
         """Returns True while this process needs these times. Then it mutes no storage."""
         self.answers: dict[str, CommandReply] = {"clock": lambda _: {"wall_ms": self._wall_ms}}
@@ -566,7 +568,8 @@ class BusEndpoint:
         """Do the due work of gossip: publish a heartbeat, exchange member tables, and report a
         changed view of the live processes."""
         self._membership.hear_all(self.doubts_time())
-        tick = self._membership.tick(now, self._load, wall_ms << HLC_COUNTER_BITS)
+        hlc = wall_ms << HLC_COUNTER_BITS if self.tells_time else 0
+        tick = self._membership.tick(now, self._load, hlc)
         if tick.publish is not None:
             self._publish(tick.publish)
         if self._membership.muted is not self._muted:

@@ -94,8 +94,8 @@ def _run(context: ProcessContext) -> None:
     """Open the data, bootstrap the cluster if it is new, and run the loop until a stop.
 
     `opened` is (stores, core), or None until the bootstrap is over. The newest timestamp in the
-    logs tells the clock how late it must at least be. The core then learns of the links that came
-    up during the bootstrap.
+    logs, or the time of the cluster that this storage joins, tells the clock how late it must at
+    least be. The core then learns of the links that came up during the bootstrap.
     """
     topology, identity, folder = context.topology, context.identity, context.folder
     ring = ring_of(topology)
@@ -106,10 +106,6 @@ def _run(context: ProcessContext) -> None:
     bootstrap = load_bootstrap(context, ring)
     # Open existing data before any message is sent, so that damaged data joins no cluster.
     opened = None if bootstrap.phase is Phase.WAITING else open_storage(context, ring, bootstrap)
-    logged = [ms_of(one.log.hlc) for one in opened[1].multi_raft.cores.values()] if opened else []
-    CLOCK.start(
-        context.data / "run", context.logger.warning, saves=True, logged_ms=max(logged, default=0)
-    )
     endpoint = BusEndpoint(
         identity,
         topology,
@@ -122,7 +118,6 @@ def _run(context: ProcessContext) -> None:
         build_text(),
     )
     endpoint.answers["join"] = lambda _: endpoint.introduce(context.secrets())
-    endpoint.hear_time = CLOCK.hear
     storage_bootstrap = StorageBootstrap(bootstrap)
     try:
         if opened is None:
@@ -130,6 +125,12 @@ def _run(context: ProcessContext) -> None:
                 return
             opened = open_storage(context, ring, bootstrap)
         stores, core = opened
+        times = [ms_of(one.log.hlc) for one in core.multi_raft.cores.values()]
+        # A founder takes no time from another one, whose clock is as unchecked as its own.
+        heard_ms = storage_bootstrap.cluster_ms if bootstrap.phase is Phase.JOINING else 0
+        last_ms = max([heard_ms, *times])
+        CLOCK.start(context.data / "run", context.logger.warning, saves=True, logged_ms=last_ms)
+        endpoint.hear_time = CLOCK.hear
         if warning := context.note_data():
             context.logger.warning(warning)
         for peer in storage_bootstrap.peers.values():

@@ -108,6 +108,27 @@ def test_a_jump_and_a_start_with_a_wrong_clock_leave_no_trace(new_cluster: Clust
         assert list(history(cluster)) == ["before", "in 2250", "in 2080", "after"]
 
 
+def test_a_joining_storage_confirms_no_wrong_clock(new_cluster: ClusterMaker) -> None:
+    cluster = new_cluster(topology_text(storages=3, replicas=3, extra=TOPOLOGY))
+    set_year(cluster)
+    with running(cluster):
+        send(cluster, "before")
+        set_year(cluster, 2080)
+
+        def doubts(name: str) -> int:
+            return sum("has jumped to 2080" in one["event"] for one in cluster.log(name))
+
+        wait_for(lambda: all(doubts(f"storage-{one}") for one in "123"), 30, "the doubts")
+        before = doubts("storage-3")
+        # Without this file and its folder, the node knows as little as one on a new host.
+        (cluster.data / "run" / "clock.json").unlink()
+        cluster.kill("storage-3")
+        (cluster.data / "storage-3").rename(cluster.folder / "lost")
+        wait_for(lambda: doubts("storage-3") > before, 30, "the doubt of the new node")
+        cluster.wait_alive()
+        check_new_message(cluster, "after")
+
+
 @pytest.mark.parametrize(
     ("year", "replicas"),
     [

@@ -33,6 +33,11 @@ class HostClock:
         self._is_new = True
         self._last: tuple[int, tuple[Leap, ...]] = (0, ())
 
+    def join(self, member: HostClock) -> None:
+        """Begin with the time of a storage of the cluster, as a joining storage does after its
+        bootstrap. The simulator leaves that bootstrap out."""
+        self._last = member._last[0], ()
+
     def start(self) -> None:
         """Begin a new incarnation of the process."""
         self._checked = self._kind(self._now(), *self._last)

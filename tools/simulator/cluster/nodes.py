@@ -305,9 +305,10 @@ class Node(Generic[CoreT]):
         """Return the process's wall clock."""
         return WallMilliseconds(self._skewed() if self.clock is None else self.clock.read())
 
-    def check_clock(self) -> None:
-        """Give the node a clock that can leap. Call this before the first start."""
+    def check_clock(self) -> HostClock:
+        """Give the node a clock that can leap, and return it. Call this before the first start."""
         self.clock = HostClock(self.cluster.cores.clock, self.now, self._skewed)
+        return self.clock
 
     def _skewed(self) -> int:
         return WALL_START_MS + self.world.now // MS + self.wall_skew_ms

@@ -66,9 +66,10 @@ class WallClock:
         """Check all further readings against the last believed time, which a file in `folder` has.
         `warn` gets the warnings about jumps. With `saves`, keep writing the time there.
 
-        `logged_ms` is the time of a storage node's newest log entry. It takes the place of a
-        missing file, unless it is in the future: then a wrong clock of release 0.4 may have written
-        it. FIRST_MS to END_MS are the times that message ids can have.
+        `logged_ms` is the time of a storage node's newest log entry, or that of the cluster which
+        it joins. It takes the place of a missing file, unless it is in the future: then a wrong
+        clock of release 0.4 may have written it. FIRST_MS to END_MS are the times that message ids
+        can have.
         """
         reading = time.time_ns() // 1_000_000
         last = _LastTime()

@@ -1,7 +1,9 @@
 """The first start of a storage: the loop that runs until the cluster is bootstrapped
 (`zmqim.replication.meta.bootstrap`).
 
-The storage serves nothing until then.
+The storage serves nothing until then. Nothing has checked its clock yet, so its heartbeats carry no
+time: other storages would take a wrong time as confirmed. A storage that joins a cluster also waits
+for the time of another storage, against which it then checks its clock.
 """
 
 from __future__ import annotations
@@ -36,6 +38,18 @@ class StorageBootstrap:
         self.peers: dict[NodeName, Peer] = {}
         """By name: the linked processes, for the storage core."""
         self.view = View((), (), ())
+        self.cluster_ms = 0
+        """The last time that another storage has told, or 0."""
+
+    @property
+    def is_over(self) -> bool:
+        """True if the storage has founded the cluster, or has joined it and heard its time."""
+        phase = self.bootstrap.phase
+        return phase is Phase.READY or (phase is Phase.JOINING and self.cluster_ms > 0)
+
+    def hear_time(self, storage_ms: int) -> None:
+        """Keep the time in the heartbeat of a storage, if it has one."""
+        self.cluster_ms = storage_ms or self.cluster_ms
 
     def peer_up(self, now: Milliseconds, peer: Peer) -> None:
         """Remember a newly linked process. Only storages take part in the bootstrap."""
@@ -77,13 +91,11 @@ def begin(
     said = ""
 
     def status() -> dict[str, object]:
-        problems = endpoint.problems()
-        return {
-            **endpoint.seen(),
-            "problems": [bootstrap.wait_reason, *problems],
-        }
+        reason = bootstrap.wait_reason or "waits for the time of another storage"
+        return {**endpoint.seen(), "problems": [reason, *endpoint.problems()]}
 
-    while bootstrap.phase is Phase.WAITING:
+    endpoint.hear_time, endpoint.tells_time = storage_bootstrap.hear_time, False
+    while not storage_bootstrap.is_over:
         now = now_ms()
         if context.stopping.requested:
             endpoint.leave(now)
@@ -98,9 +110,11 @@ def begin(
                 context.logger.warning(said)
             else:
                 context.logger.info("the cluster has not finished its first start", why=said)
-        wake = min(endpoint.next_wake(now), now + BOOTSTRAP_REPEAT_MS, bootstrap.next_wake() or now)
+        due = now if storage_bootstrap.is_over else bootstrap.next_wake()
+        wake = min(endpoint.next_wake(now), now + BOOTSTRAP_REPEAT_MS if due is None else due)
         if control_fd in endpoint.wait(max(0, wake - now), extra_fds):
             context.control.serve(status)
+    endpoint.tells_time = True
     return True
 
 

@@ -61,6 +61,17 @@ def test_a_bootstrap_offer_ends_the_wait() -> None:
     record = record_of(RING)
     begun.receive(0, ONE, BootstrapOffer(record.encode()))
     assert WriteBootstrapRecord(record) in begun.bootstrap.turn(1)
-    assert begun.bootstrap.phase is Phase.READY
+    assert (begun.bootstrap.phase, begun.is_over) == (Phase.READY, True)
     begun.peer_down(2, ONE)
     assert begun.bootstrap.turn(3) == []
+
+
+def test_a_joining_storage_also_waits_for_the_time_of_the_cluster() -> None:
+    begun = StorageBootstrap(BootstrapCore(TWO, b"n" * 16, CLUSTER, RING, places_of(RING), None))
+    begun.peer_up(0, storage_peer(ONE))
+    begun.receive(0, ONE, BootstrapOffer(record_of(RING).encode()))
+    begun.hear_time(0)
+    assert (begun.bootstrap.phase, begun.is_over) == (Phase.JOINING, False)
+    begun.hear_time(1_800_000_000_000)
+    begun.hear_time(0)
+    assert (begun.cluster_ms, begun.is_over) == (1_800_000_000_000, True)
