@@ -16,6 +16,7 @@ RUN apt-get update -qq && cd /tmp \
 # The disk of the virtual machine. An emulated processor would need most of an hour to install the
 # compiler and the libraries, so they are there already, for each virtual environment. The machine
 # has no internet: apt finds Caddy, restic and rsync in a folder, and pip finds wheels in another.
+# That folder also has the versions that the last release pins.
 FROM debian:13-slim AS guest
 RUN apt-get update -qq \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
@@ -28,16 +29,17 @@ RUN mkdir -p /var/local/packages/partial && cd /var/local/packages \
     dpkg-deb --raw-extract $package /tmp/files && dpkg-deb -Znone --build /tmp/files $package \
     && rm -r /tmp/files || exit; done \
  && apt-ftparchive packages . > Packages
-COPY setup.cfg deploy/constraints.txt /tmp/
+COPY setup.cfg deploy/constraints.txt released-constraints.txt /tmp/
 RUN python3 -c 'import configparser; c = configparser.ConfigParser(); c.read("/tmp/setup.cfg"); \
 print(c["options"]["install_requires"], c["options.extras_require"]["notifications"])' > /tmp/needed \
  && python3 -m venv /tmp/venv \
- && /tmp/venv/bin/pip wheel --quiet --no-cache-dir --wheel-dir /var/local/wheels \
-    --constraint /tmp/constraints.txt --requirement /tmp/needed setuptools \
+ && for pins in constraints released-constraints; do \
+    /tmp/venv/bin/pip wheel --quiet --wheel-dir /var/local/wheels \
+    --constraint /tmp/$pins.txt --requirement /tmp/needed setuptools || exit; done \
  && /tmp/venv/bin/pip install --quiet --no-index --find-links /var/local/wheels \
-    --target /usr/local/lib/libraries --requirement /tmp/needed \
+    --target /usr/local/lib/libraries --constraint /tmp/constraints.txt --requirement /tmp/needed \
  && echo 'import sys; sys.path.append("/usr/local/lib/libraries")' > /etc/python3.13/sitecustomize.py \
- && rm -r /tmp/*
+ && rm -r /tmp/* /root/.cache
 COPY guest /
 RUN systemctl enable plug-in.service shell.socket \
  && systemctl mask getty.target apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer \

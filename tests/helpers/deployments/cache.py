@@ -68,6 +68,8 @@ def build_from_debian(images):
         (folder / "deploy").mkdir()
         for path in ("setup.cfg", "deploy/constraints.txt"):
             shutil.copy(ROOT / path, folder / path)
+        pins = ["git", "-C", ROOT, "show", f"{RELEASES[RELEASE]}:deploy/constraints.txt"]
+        (folder / "released-constraints.txt").write_bytes(subprocess.check_output(pins))
         shutil.copy(HERE / "Dockerfile", folder)
         images.add(CADDY, folder, "--target=caddy")
         for target, place, export in (
