@@ -57,6 +57,10 @@ def run(*elements, kind="rich_text_section"):
     return {"type": kind, "elements": elements}
 
 
+def code(text):
+    return {"type": "text", "text": text, "style": {"code": True}}
+
+
 def rich(*elements):
     return {"blocks": [{"type": "rich_text", "elements": elements}]}
 
@@ -161,6 +165,10 @@ GENERICS = "List<String> Map<K, V> set<std::byte> Of<A|B> <!DOCTYPE html> a < b 
             rich({**NUMBERED, "offset": 2}, {**NUMBERED, "indent": 1}),
             "3. a\n    1. a",
         ),
+        (rich(run(code("a[:x:] <:> `"), " ", WAVE)), "a[:x:] <:> ` 👋🏽"),
+        ({"text": "Use `:x:`", **rich(run("Use ", code(":x:")))}, "Use `:x:`"),
+        (rich(run("a `:x:`.", kind="rich_text_preformatted")), "```a `:x:`.```"),
+        ({"text": "```b ` :x:``` :x: `:x:`"}, "```b ` :x:``` ❌ `:x:`"),
         (rich(run("on", STRUCK, "Tuesday")), "on ~Monday~ Tuesday"),
         (
             {"text": "on Monday Tuesday", **rich(run("on", STRUCK, "Tuesday"))},

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import Any, Final
 
 from zmqim.ops.importing.readers.slack.schemas import other_fields, words
-from zmqim.ops.importing.readers.slack.texts import PlainText
+from zmqim.ops.importing.readers.slack.texts import COLON, PlainText
 
 DEPTH_MAX: Final = 30
 """Maximum depth of the blocks in a message of Slack. When reached: a note reports the rest."""
@@ -121,9 +121,10 @@ class Content:
         inline = self._inline(kind, found)
         if inline is None:
             return self._container(kind, found, depth + 1)
-        style = found.get("style")
-        is_struck = isinstance(style, dict) and style.get("strike")
-        return _TRIMMED_LINE.sub(r"~\g<0>~", inline) if is_struck else inline
+        style = found["style"] if isinstance(found.get("style"), dict) else {}
+        if kind == "text" and style.get("code"):
+            inline = inline.replace(":", COLON)
+        return _TRIMMED_LINE.sub(r"~\g<0>~", inline) if style.get("strike") else inline
 
     def _inline(self, kind: str, found: dict[str, Any]) -> str | None:
         """Return the text of an element that has no other elements, or None."""

@@ -8,6 +8,9 @@ from typing import Final
 
 from zmqim.ops.importing.readers.slack.emojis import emoji_of
 
+COLON: Final = "<:>"
+"""Our own markup for a colon that starts no emoji. A block's inline code has no backticks."""
+
 _MARK: Final = re.compile(
     r"<(?P<target>[^<>|]+)(?:\|(?P<label>[^<>]*))?>"
     r"|(?<![A-Za-z0-9]):(?P<emoji>[a-z0-9_+-]{1,80}(?:::skin-tone-[2-6](?:-[2-6])?)?):(?![A-Za-z0-9])"
@@ -31,17 +34,19 @@ class PlainText:
         self.file_links = 0
         """Number of links to files that the text has lost. They can carry a token."""
         self._users, self._channels = users, channels
-        self._is_code = False
+        self._fence = ""
+        """The backticks that have opened the present code, or "" outside of code."""
         text = _MARK.sub(self._plain, marked) if "<" in marked or ":" in marked else marked
         self.text = text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
 
     def _plain(self, found: re.Match[str]) -> str:
         """Return the plain text for one piece of markup, and record mentions and links to files."""
-        if found["code"]:
-            self._is_code = not self._is_code
-            return found[0]
+        if fence := found["code"]:
+            if len(fence) >= len(self._fence):  # One backtick does not end a block of code.
+                self._fence = "" if fence == self._fence else fence
+            return fence
         if found["emoji"]:
-            return (not self._is_code and emoji_of(found["emoji"])) or found[0]
+            return (not self._fence and emoji_of(found["emoji"])) or found[0]
         target, label = found["target"], found["label"] or ""
         name = target[1:]
         if target[0] == "@":
@@ -49,7 +54,7 @@ class PlainText:
                 self.mentions.append(name)
             return "@" + (self._users.get(name) or label or name)
         if target[0] == ":":  # An emoji of a block, which can touch a letter.
-            return emoji_of(name) or f":{name}:"
+            return ":" if found[0] == COLON else emoji_of(name) or f":{name}:"
         if target[0] == "#":
             return "#" + (self._channels.get(name) or label or name)
         if target in _EVERYBODY:
