@@ -27,6 +27,7 @@ the request did:
 | `unban_all`, `replace_bans` | emptied or replaced a channel's blacklist |
 | `mute`, `unmute` | set or lifted a mute or a send ban |
 | `disband`, `reopen` | disbanded a channel, or opened it again |
+| `recreate` | replaced a disbanded group with a new, empty group |
 | `open_room`, `close_room` | set a live room's `open` |
 | `admit_guests`, `exclude_guests` | set a live room's `watch_without_token` |
 | `delete`, `clear` | deleted messages, or a channel's history |

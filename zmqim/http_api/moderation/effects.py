@@ -11,6 +11,7 @@ from typing import Any, Final
 
 from zmqim.chat.features.audit.model import Action
 from zmqim.chat.features.rooms.model import ROOM_TYPE
+from zmqim.http_api.serving.recorder import ENDED
 
 _OF_CALL: Final = {
     "/room/unban": "unban",
@@ -49,6 +50,8 @@ def effects_of(
         old = before or dict.fromkeys(("ban", "send_ban", "disband"), 0)
         if not action.channel_id:
             flags.pop("disband", None)  # A user cannot be disbanded.
+        if old.get(ENDED):
+            known = known | {"disband": ("recreate", "disband")}
         changed = {name: on for name, on in flags.items() if on != old.get(name)}
         flags = changed or {name: on for name, on in flags.items() if on}
     if not flags:

@@ -16,7 +16,7 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from zmqim.chat.channels import canonical_channel_id, fault_of_name, is_valid_uid
+from zmqim.chat.channels import canonical_channel_id, fault_of_name, has_lives, is_valid_uid
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.audit.model import (
     AUDIT_LIST_MAX,
@@ -41,6 +41,9 @@ gateway keeps trying."""
 
 BEFORE: Final = "before"
 """The key in an entry's stored details that has the flags before the request."""
+ENDED: Final = "ended"
+"""The key among those flags that is 1 if the request replaces a disbanded group instead of
+reopening it."""
 
 _CHOICES: Final = ("role",)
 """The fields whose text is one of a few fixed words."""
@@ -82,6 +85,9 @@ async def audited(
     fields = values if data is None else msgspec.structs.asdict(data)
     action = _action_of(caller, route.audit.action, route.path, fields)
     if fields.get("ban") is not None and (before := await _flags_of(caller, fields)):
+        if route.path == "/channel" and before.get("disband"):
+            name = action.channel_type, action.channel_id
+            before[ENDED] = int(caller.topology.behaviours.names_begin_empty and has_lives(*name))
         details = msgspec.json.decode(action.details) | {BEFORE: before}
         action = replace(action, details=msgspec.json.encode(details))
     message_id = int(fields.get("message_id") or 0)

@@ -299,6 +299,7 @@ export const say = textsOf({
   audit_replace_bans: ["blacklist replaced", "替换黑名单"],
   audit_unmute: ["mute lifted", "解除禁言"],
   audit_reopen: ["channel reopened", "恢复频道"],
+  audit_recreate: ["disbanded group replaced", "重建已解散的群"],
   audit_open_room: ["room opened", "开放直播间"],
   audit_close_room: ["room closed", "关闭直播间"],
   audit_admit_guests: ["guests admitted", "允许游客观看"],

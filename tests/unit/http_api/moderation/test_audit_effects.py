@@ -62,6 +62,26 @@ def test_each_entry_names_what_its_request_did(rig):
         assert "before" not in entry["details"]
 
 
+@pytest.mark.parametrize(
+    ("defaults", "path", "effect", "keeps_members"),
+    [
+        ("0.8", "/channel", "recreate", False),
+        ("0.8", "/channel/info", "reopen", True),
+        ("0.7", "/channel", "reopen", True),
+    ],
+)
+def test_a_ban_on_a_disbanded_id_says_whether_the_former_group_returns(
+    defaults, path, effect, keeps_members
+):
+    with ReportRig(f'defaults = "{defaults}"') as rig:
+        rig.done("/channel/delete", **rig.group)
+        rig.done(path, **rig.group, ban=1)
+        [entry] = rig.audit(limit=1)
+        assert (entry["action"], entry["effects"]) == ("ban", ["ban", effect])
+        members = rig.port.partition.state.heads.find(2, rig.group["channel_id"]).head.member_count
+        assert bool(members) == keeps_members
+
+
 @pytest.mark.parametrize(("ban", "effect"), [(0, "lift_all"), (1, "ban")])
 def test_an_entry_without_the_earlier_flags_claims_only_what_is_known(rig, ban, effect):
     details = b'{"ban": %d, "send_ban": 0, "disband": 0}' % ban
@@ -70,7 +90,7 @@ def test_an_entry_without_the_earlier_flags_claims_only_what_is_known(rig, ban, 
 
 
 def test_the_manual_and_the_console_have_words_for_each_effect():
-    effects = {one for _, _, effects in STEPS for one in effects.split()} | {"lift_all"}
+    effects = {one for _, _, effects in STEPS for one in effects.split()} | {"lift_all", "recreate"}
     texts = (files("zmqim") / "pages/console/texts.js").read_text()
     assert set(re.findall(r"audit_(\w+):", texts)) == effects
     assert [one for one in effects if f"`{one}`" not in audit.__doc__] == []
