@@ -231,6 +231,8 @@ LINKS_IN_SCRIPTS = {
     "ดูที่www.a.example에서": "https://www.a.example/",
     "https://www.abc中文.com/a": "https://www.xn--abc-x68do18h.com/a",
     "https://shop.abc中文.com你好": "https://shop.xn--abc-x68do18h.com/",
+    "https://shop.jr東日本.jpです": "https://shop.xn--jr-7t7du0c2j.jp/",
+    "https://example.jpです.Thanks": "https://example.jp/",
     "https://example.com你好.Thanks": "https://example.com/",
 }
 

@@ -15,9 +15,6 @@ const TOUCHING = String.raw`[\u0e00-\u109f\u1780-\u17ff\u3000-\u9fff\uac00-\ud7a
 const START = String.raw`(?<=[^\0-\x7f])(?=https?://)|(?<=${TOUCHING})(?=www\.[^./]{1,63}\.|[\w.+-]{1,64}@(?!\dx\.))`;
 /** A host with a name and a top-level domain. "www.abc" is only the start of a host. */
 const HOST = String.raw`(?:(?<!/)@|www\.|://(?!www\.))[\p{L}\p{M}\w.-]{1,250}\.[a-z]{2,24}(?::\d{1,5})?`;
-/** The rest of a host such as shop.abc中文.com. Behind a usual top-level domain, it is prose. */
-const REST_OF_HOST = String.raw`(?<!\.(?:com|net|org|[a-z]{2}))(?:${TOUCHING}|[\d-]){1,63}\.[a-z]{2}`;
-const BORDER = new RegExp(`${START}|(?=${TOUCHING})(?<=${HOST})(?!${REST_OF_HOST})`, "iu");
 /** Apostrophes, middle dots, hyphens and the like, which stand inside words and names. */
 const INNER_SIGN = String.raw`[‘’·‧・･゠\u2010-\u2013\u055a\u058a\u05be\u05f3\u05f4\u0f0b\u0f0c]`;
 /** Maximum length of an address that begins with "www.". When reached: the link ends there. */
@@ -40,6 +37,12 @@ const finder = new LinkifyIt({ fuzzyLink: false, fuzzyEmail: true, rebuilder: ne
       Math.max(0, self.testSchemaAt(`//${text.slice(at, at + LENGTH_MAX)}`, "https:", 0) - 2),
     normalize: (match) => void (match.url = `https://${match.raw}`),
   });
+
+/** The top-level domains of the countries. The library's list lacks South Sudan's. */
+const COUNTRIES = [...finder.re.get_tld().source.split("|"), "ss"].filter((it) => it.length === 2);
+/** The rest of a host such as shop.jr東日本.jp. Behind a usual top-level domain, it is prose. */
+const REST_OF_HOST = String.raw`(?<!\.(?:com|net|org|${COUNTRIES.join("|")}))(?:${TOUCHING}|[\d-]){1,63}\.[a-z]{2}`;
+const BORDER = new RegExp(`${START}|(?=${TOUCHING})(?<=${HOST})(?!${REST_OF_HOST})`, "iu");
 
 /**
  * Return the links of a text, in their order.
