@@ -11,6 +11,7 @@ from typing import Final
 
 from zlib_ng.zlib_ng import crc32
 
+from zmqim.base.formats.printable import is_printable
 from zmqim.chat.codes import ChannelType
 from zmqim.limits import UID_BYTES_MAX
 
@@ -139,7 +140,7 @@ def canonical_channel_id(channel_type: int, channel_id: str, uid: str) -> str:
 def is_valid_uid(uid: str) -> bool:
     """Return True if `uid` may name a user."""
     return (
-        uid.isprintable()
+        (uid.isprintable() or is_printable(uid))  # The first test saves a call for each message.
         and bool(uid.strip())
         and FORBIDDEN_UID_CHARACTERS.isdisjoint(uid)
         and len(uid.encode()) <= UID_BYTES_MAX

@@ -6,6 +6,7 @@ import re
 from dataclasses import astuple, dataclass, fields
 from typing import Final
 
+from zmqim.base.formats.printable import is_printable
 from zmqim.base.formats.toml_tables import Table
 from zmqim.errors import UsageError
 from zmqim.releases import V0_2, V0_3, V0_4, V0_6, V0_7, V0_9
@@ -38,7 +39,7 @@ _SHARING_ENDS: Final = "a uid that is no longer shared keeps its groups: remove 
 
 
 def _check_uid(uid: object) -> str:
-    is_valid = isinstance(uid, str) and uid.isprintable() and re.fullmatch(r"[^@#&*]+", uid)
+    is_valid = isinstance(uid, str) and is_printable(uid) and re.fullmatch(r"[^@#&*]+", uid)
     return "" if is_valid else f"{uid!r} is no uid: list each uid in quotes, without @ # & *"
 
 
