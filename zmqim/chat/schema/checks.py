@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sized
+from collections.abc import Collection, Sized
 from typing import Final
 
 from zmqim.chat.channels import CHANNEL_TYPE_MAX
@@ -41,3 +41,15 @@ def check_channel_type(channel_type: int) -> None:
     """Reject a type that does not fit into the one byte that a route key has for it."""
     if not 0 <= channel_type <= CHANNEL_TYPE_MAX:
         raise WireError(f"channel_type {channel_type} is not between 0 and {CHANNEL_TYPE_MAX}")
+
+
+def check_type_of(request: object) -> None:
+    """Reject a request whose field `channel_type` is invalid."""
+    check_channel_type(getattr(request, "channel_type", 0))
+
+
+def check_channels(channels: Collection[tuple[int, object]], count_max: int, what: str) -> None:
+    """Reject more than `count_max` channels, or a channel with an invalid type."""
+    check_count(channels, count_max, what)
+    for channel_type, _ in channels:
+        check_channel_type(channel_type)

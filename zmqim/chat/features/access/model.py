@@ -7,7 +7,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Query, Result
-from zmqim.chat.schema.checks import check_channel_type, check_count
+from zmqim.chat.schema.checks import check_channels
 from zmqim.chat.schema.feature import Feature, QueryKind, RequestRoute
 from zmqim.limits import HEADS_PER_QUERY_MAX
 
@@ -61,9 +61,7 @@ class AccessPage(Result, tag=26, frozen=True):
 
 
 def _check(query: AccessQuery) -> None:
-    check_count(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
-    for channel_type, _ in query.channels:
-        check_channel_type(channel_type)
+    check_channels(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
 
 
 FEATURE: Final = Feature(

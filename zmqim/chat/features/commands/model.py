@@ -9,7 +9,13 @@ import msgspec
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.conversations.model import BindCommands
 from zmqim.chat.features.messages.model import MessageRow
-from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids, no_check
+from zmqim.chat.schema.checks import (
+    check_channel_type,
+    check_count,
+    check_ids,
+    check_type_of,
+    no_check,
+)
 from zmqim.chat.schema.feature import (
     Content,
     Feature,
@@ -149,10 +155,6 @@ def _check_places(operation: NoteCommands | AcknowledgeCommands) -> None:
         check_ids(place)
 
 
-def _check_binding(operation: BindCommands) -> None:
-    check_channel_type(operation.channel_type)
-
-
 def _check_channels(query: CommandsQuery) -> None:
     check_count(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
 
@@ -181,7 +183,7 @@ FEATURE: Final = Feature(
             OperationSender.GATEWAY,
             RequestRoute.USER,
             Content.NONE,
-            _check_binding,
+            check_type_of,
             log_version=0,
         ),
     ],

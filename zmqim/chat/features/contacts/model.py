@@ -6,7 +6,7 @@ from typing import Final
 
 from zmqim.chat.encoding import Query, Result
 from zmqim.chat.features.profiles.model import check_named
-from zmqim.chat.schema.checks import check_channel_type, check_count
+from zmqim.chat.schema.checks import check_channels
 from zmqim.chat.schema.feature import Feature, QueryKind, RequestRoute
 from zmqim.limits import HEADS_PER_QUERY_MAX
 
@@ -39,9 +39,7 @@ class Contacts(Result, tag=310, frozen=True):
 
 def _check(query: ContactsQuery) -> None:
     check_named(query.uids)
-    check_count(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
-    for channel_type, _ in query.channels:
-        check_channel_type(channel_type)
+    check_channels(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
 
 
 FEATURE: Final = Feature(

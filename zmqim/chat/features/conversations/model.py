@@ -12,7 +12,7 @@ from zmqim.chat.features.messages.model import MessageRow, StreamView
 from zmqim.chat.features.profiles.model import Profile
 from zmqim.chat.features.threads.model import ThreadBadges
 from zmqim.chat.roles import MEMBER
-from zmqim.chat.schema.checks import check_channel_type, check_count, no_check
+from zmqim.chat.schema.checks import check_channel_type, check_count, check_type_of, no_check
 from zmqim.chat.schema.feature import (
     Content,
     Feature,
@@ -333,10 +333,6 @@ def _check_report(operation: DeriveConversations) -> None:
     check_channel_type(operation.channel_type)
 
 
-def _check_cursor(operation: MoveCursor) -> None:
-    check_channel_type(operation.channel_type)
-
-
 def _check_heads(query: HeadsQuery) -> None:
     check_count(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
 
@@ -373,7 +369,7 @@ FEATURE: Final = Feature(
             OperationSender.GATEWAY,
             RequestRoute.USER,
             Content.NONE,
-            _check_cursor,
+            check_type_of,
             log_version=0,
         ),
     ],

@@ -6,7 +6,7 @@ from typing import Final
 
 from zmqim.chat.encoding import Query, Result, Value
 from zmqim.chat.features.reports.model import Report
-from zmqim.chat.schema.checks import check_channel_type, check_ids
+from zmqim.chat.schema.checks import check_ids, check_type_of
 from zmqim.chat.schema.feature import Feature, QueryKind, RequestRoute
 
 SEARCHED_ROWS_MAX: Final = 500
@@ -96,16 +96,12 @@ class OwnOutcomes(Result, tag=213, frozen=True):
     next_after: bytes
 
 
-def _check_channel(query: NextSentQuery) -> None:
-    check_channel_type(query.channel_type)
-
-
 FEATURE: Final = Feature(
     rows=[],
     operations=[],
     queries=[
         QueryKind(SentRangesQuery, RequestRoute.ANY, check_ids),
-        QueryKind(NextSentQuery, RequestRoute.CHANNEL, _check_channel),
+        QueryKind(NextSentQuery, RequestRoute.CHANNEL, check_type_of),
         QueryKind(OwnReactionsQuery, RequestRoute.ANY, check_ids),
         QueryKind(OwnOutcomesQuery, RequestRoute.REPORTS, check_ids),
     ],

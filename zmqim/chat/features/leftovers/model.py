@@ -15,7 +15,13 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
-from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids, no_check
+from zmqim.chat.schema.checks import (
+    check_channel_type,
+    check_channels,
+    check_count,
+    check_ids,
+    no_check,
+)
 from zmqim.chat.schema.feature import (
     Content,
     Feature,
@@ -139,9 +145,7 @@ class ListsForgotten(Result, tag=133, frozen=True):
 
 
 def _check_channels(request: DeadChannelsQuery | DropConversations) -> None:
-    check_count(request.channels, LEFTOVERS_AT_ONCE_MAX, "channels in one request")
-    for channel_type, _ in request.channels:
-        check_channel_type(channel_type)
+    check_channels(request.channels, LEFTOVERS_AT_ONCE_MAX, "channels in one request")
 
 
 def _check_leftovers(operation: DropLeftovers) -> None:

@@ -13,7 +13,7 @@ from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.devices.model import DEVICE_USERS_MAX, DeviceRow
 from zmqim.chat.features.messages.model import MessageRow, SendMessage
 from zmqim.chat.features.threads.model import root_in
-from zmqim.chat.schema.checks import check_channel_type, check_count
+from zmqim.chat.schema.checks import check_channel_type, check_channels, check_count
 from zmqim.chat.schema.feature import (
     Content,
     Feature,
@@ -340,9 +340,7 @@ def _check_feed_query(query: NotificationFeedQuery) -> None:
 def _check_receivers(query: ReceiversQuery) -> None:
     check_count(query.uids, DEVICE_USERS_MAX, "uids in one query")
     for names in query.only.values():
-        check_count(names, HEADS_PER_QUERY_MAX, "conversations of one user")
-        for channel_type, _ in names:
-            check_channel_type(channel_type)
+        check_channels(names, HEADS_PER_QUERY_MAX, "conversations of one user")
 
 
 def _check_unread(query: UnreadQuery) -> None:

@@ -9,7 +9,7 @@ import msgspec
 from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.profiles.model import Decision
-from zmqim.chat.schema.checks import check_channel_type, check_count, check_name
+from zmqim.chat.schema.checks import check_channel_type, check_channels, check_count, check_name
 from zmqim.chat.schema.feature import (
     Content,
     Feature,
@@ -165,9 +165,7 @@ def _check_change(change: ChangeSettings) -> None:
 
 
 def _check_query(query: SettingsQuery) -> None:
-    check_count(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
-    for channel_type, _ in query.channels:
-        check_channel_type(channel_type)
+    check_channels(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
 
 
 def _check_mutes(query: MutesQuery) -> None:

@@ -15,7 +15,7 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import Done, Operation, Result
 from zmqim.chat.features.partition.model import Rejected
-from zmqim.chat.schema.checks import check_channel_type, no_check
+from zmqim.chat.schema.checks import check_type_of, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, OperationSender, RequestRoute
 from zmqim.chat.schema.row_kinds import Backup, KeyPart, Lines, Omitted, OnDelete, RowKind
 from zmqim.topology.ring.partitions import partition_of
@@ -176,10 +176,6 @@ class Begun(Result, tag=86, frozen=True):
 NOT_BEGUN: Final = Begun(0, 0)
 
 
-def _check_channel(operation: ForgetUser | LeaveAllowList | LeaveDenyList) -> None:
-    check_channel_type(operation.channel_type)
-
-
 FEATURE: Final = Feature(
     rows=[FENCE, FENCE_FILTER, ERASED_AT, OWNER, FORMER_MEMBER],
     operations=[
@@ -204,7 +200,7 @@ FEATURE: Final = Feature(
             OperationSender.GATEWAY,
             RequestRoute.CHANNEL,
             Content.NONE,
-            _check_channel,
+            check_type_of,
             log_version=3,
         ),
         OperationKind(
@@ -212,7 +208,7 @@ FEATURE: Final = Feature(
             OperationSender.GATEWAY,
             RequestRoute.CHANNEL,
             Content.NONE,
-            _check_channel,
+            check_type_of,
             log_version=6,
         ),
         OperationKind(
@@ -220,7 +216,7 @@ FEATURE: Final = Feature(
             OperationSender.GATEWAY,
             RequestRoute.CHANNEL,
             Content.NONE,
-            _check_channel,
+            check_type_of,
             log_version=8,
         ),
         OperationKind(

@@ -12,7 +12,7 @@ import msgspec
 
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
-from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids
+from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids, check_type_of
 from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import (
     Content,
@@ -267,10 +267,6 @@ def _check_channel(
     check_ids(named)
 
 
-def _check_note(note: NoteRead) -> None:
-    check_channel_type(note.channel_type)
-
-
 def _check_positions(query: PositionsQuery) -> None:
     _check_channel(query)
     check_count(query.uids, POSITIONS_PER_QUERY_MAX, "uids in one query")
@@ -307,7 +303,7 @@ FEATURE: Final = Feature(
             OperationSender.GATEWAY,
             RequestRoute.CHANNEL,
             Content.NONE,
-            _check_note,
+            check_type_of,
             log_version=6,
             may_be_late=True,
         ),

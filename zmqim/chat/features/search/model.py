@@ -7,7 +7,7 @@ from typing import Annotated, Final
 from msgspec import Meta
 
 from zmqim.chat.encoding import Query, Result, Value
-from zmqim.chat.schema.checks import check_channel_type, check_count
+from zmqim.chat.schema.checks import check_channels, check_count
 from zmqim.chat.schema.feature import Feature, QueryKind, RequestRoute
 from zmqim.ids import Channel
 
@@ -80,9 +80,7 @@ NOT_SEARCHED: Final = Hits([], 0, False)
 def _check(query: SearchQuery) -> None:
     check_count(query.filters.payload_types, SEARCH_LIST_MAX, "payload types")
     check_count(list(query.filters.texts), SEARCH_LIST_MAX, "payload fields")
-    check_count(query.channels or [], SEARCH_CHANNELS_MAX, "channels in one query")
-    for channel_type, _ in query.channels or []:
-        check_channel_type(channel_type)
+    check_channels(query.channels or [], SEARCH_CHANNELS_MAX, "channels in one query")
 
 
 FEATURE: Final = Feature(
