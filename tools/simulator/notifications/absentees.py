@@ -17,7 +17,8 @@ from tools.simulator.cluster.nodes import GatewayNode
 from tools.simulator.notifications.phones import committing
 from tools.simulator.notifications.plugin import SimulatedReminders
 from tools.simulator.plan import Plan
-from tools.simulator.users.calls import Calls, Steps, handling, partition_calls
+from tools.simulator.users.api_user import ApiUser
+from tools.simulator.users.calls import Steps, handling, partition_calls
 from tools.simulator.world import MS, SECOND, World
 from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.codes import ChannelType, MessageFlag
@@ -39,18 +40,14 @@ _RED_DOT: Final = int(MessageFlag.RED_DOT)
 _decode: Final = msgspec.json.Decoder(UserUnread).decode
 
 
-class Absentees:
+class Absentees(ApiUser):
     """The users, the application, and the reminders of each gateway."""
 
     def __init__(
         self, world: World, history: History, gateways: Sequence[GatewayNode], plan: Plan
     ) -> None:
-        self.calls = Calls(world, gateways)
-        self.is_quiet = False
+        super().__init__(world, history, gateways)
         self._count = plan.absentees
-        self._world = world
-        self._history = history
-        self._random = world.fork()
         self._partitions = gateways[0].topology.partitions
         self._away_until = 0
         names = [one.name for one in gateways]

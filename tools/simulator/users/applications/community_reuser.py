@@ -6,11 +6,10 @@ Some calls that create one lose their gateway, and are repeated.
 from __future__ import annotations
 
 from collections.abc import Callable
-from random import Random
 from typing import Final
 
-from tools.simulator.checks.history import History
-from tools.simulator.users.calls import Steps, cut_short, handling, partition_calls
+from tools.simulator.users.applications.group_reuser import CALLS_OF_RENEWAL, ChannelReuser
+from tools.simulator.users.calls import Steps, cut_short, handling
 from tools.simulator.world import MS
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.operations import SendMessage, decode_send
@@ -18,22 +17,14 @@ from zmqim.chat.queries import MembersQuery, MessagesQuery
 from zmqim.http_api.channels.handlers import create_channel, delete_channel
 from zmqim.http_api.channels.schemas import ChannelCreateRequest, ChannelKey
 from zmqim.http_api.messages.send import commit
-from zmqim.topology.behaviours import Behaviours
 
 _COMMUNITY: Final = (int(ChannelType.COMMUNITY), "forum")
 _TOPIC: Final = (int(ChannelType.COMMUNITY_TOPIC), "forum@news")
 _MAYOR: Final = "mayor"
-_CALLS_OF_RENEWAL: Final = 4
 
 
-class CommunityReuser:
+class CommunityReuser(ChannelReuser):
     """The backend. It notes what each topic shows, for check I-97."""
-
-    def __init__(self, history: History, random: Random, partition_count: int) -> None:
-        self._history = history
-        self._random = random
-        self._caller = partition_calls(random, partition_count, Behaviours(names_begin_empty=True))
-        self._turn = 0
 
     def live(self, is_quiet: Callable[[], bool]) -> Steps:
         """Give the topic one generation after the other."""
@@ -45,7 +36,7 @@ class CommunityReuser:
                 citizen = f"citizen-{self._turn}"
                 request = ChannelCreateRequest(name, kind, subscribers=[citizen, _MAYOR])
             if self._random.random() < 0.5:
-                cut = self._random.randint(1, _CALLS_OF_RENEWAL)
+                cut = self._random.randint(1, CALLS_OF_RENEWAL)
                 yield from cut_short(handling(create_channel.fn(request, self._caller)), cut)
             yield from handling(create_channel.fn(request, self._caller))
             yield from handling(self._use(citizen))

@@ -25,11 +25,11 @@ from zmqim.topology.behaviours import Behaviours
 NAME: Final = "order"
 SELLER: Final = "seller"
 _GROUP: Final = (GROUP_TYPE, NAME)
-_CALLS_OF_RENEWAL: Final = 4
+CALLS_OF_RENEWAL: Final = 4
 
 
-class GroupReuser:
-    """The backend. It notes what each group shows, for check I-97."""
+class ChannelReuser:
+    """A backend that gives the id of a disbanded channel to a new channel."""
 
     def __init__(self, history: History, random: Random, partition_count: int) -> None:
         self._history = history
@@ -37,12 +37,16 @@ class GroupReuser:
         self._caller = partition_calls(random, partition_count, Behaviours(names_begin_empty=True))
         self._turn = 0
 
+
+class GroupReuser(ChannelReuser):
+    """The backend. It notes what each group shows, for check I-97."""
+
     def live(self, is_quiet: Callable[[], bool]) -> Steps:
         """Give the id to one group after the other."""
         while not is_quiet():
             self._turn += 1
             if self._random.random() < 0.5:
-                yield from cut_short(self._create(), self._random.randint(1, _CALLS_OF_RENEWAL))
+                yield from cut_short(self._create(), self._random.randint(1, CALLS_OF_RENEWAL))
             yield from self._create()
             yield from handling(self._use())
             yield self._random.choice((0, 500)) * MS
