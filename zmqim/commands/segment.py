@@ -179,7 +179,6 @@ from base64 import b64decode
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, suppress
-from datetime import UTC, datetime
 from functools import partial
 from itertools import chain
 from pathlib import Path
@@ -195,7 +194,7 @@ from zmqim.chat.channels import SYSTEM_UID
 from zmqim.commands.output.escaping import escaped
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.progress import ProgressLine
-from zmqim.commands.output.tables import print_table
+from zmqim.commands.output.tables import print_table, utc_time
 from zmqim.commands.parts.file_clean_up import wait_for_clean_up
 from zmqim.errors import (
     EXIT_DATA_DAMAGED,
@@ -329,8 +328,8 @@ def _print_segments(rows: list[dict[str, Any]]) -> None:
             str(row["partition"]),
             str(row["number"]),
             f"{row['messages']:,}",
-            _when(row["since_ms"]) if row["since_ms"] else "the first",
-            _when(row["until_ms"]),
+            utc_time(row["since_ms"]) if row["since_ms"] else "the first",
+            utc_time(row["until_ms"]),
             f"{row['bytes'] / 1000:,.0f}",
             {True: "agree", False: "DIFFER", None: "only one here"}[row["copies_agree"]],
         )
@@ -660,7 +659,7 @@ def _print_messages(messages: Iterable[StoredMessage]) -> None:
         shown = "".join(sign if sign.isprintable() else " " for sign in text[:TEXT_SHOWN])
         table.add_row(
             str(message.message_seq),
-            _when(message.timestamp * 1_000),
+            utc_time(message.timestamp * 1_000),
             message.from_uid or SYSTEM_UID,
             message.client_msg_no,
             shown + ("…" if len(payload) > len(shown.encode()) else ""),
@@ -809,7 +808,3 @@ def _number(arguments: Mapping[str, Any], option: str, highest: int) -> int:
     if not text.isdecimal() or int(text) > highest:
         raise UsageError(f"{option} must be a number, not {text!r}.")
     return int(text)
-
-
-def _when(ms: int) -> str:
-    return f"{datetime.fromtimestamp(ms / 1000, UTC):%Y-%m-%d %H:%M:%S}"

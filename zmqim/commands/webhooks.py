@@ -78,13 +78,12 @@ import asyncio
 import json
 import sys
 from collections.abc import Iterator, Mapping
-from datetime import UTC, datetime
 from functools import partial
 from typing import Any, NamedTuple
 
 from rich.table import Table
 
-from zmqim.commands.output.tables import print_table
+from zmqim.commands.output.tables import print_table, utc_time
 from zmqim.commands.parts.access import access_of
 from zmqim.commands.parts.replay_checks import ReplayChecks
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
@@ -193,7 +192,7 @@ def _list(found: list[_Found], *, for_machines: bool) -> int:
     else:
         table = Table("letter", "event", "when (UTC)", "why", "bytes")
         for row in rows:
-            when = _when(row["at"])
+            when = utc_time(row["at"])
             table.add_row(row["letter"], row["event"], when, row["why"], str(row["bytes"]))
         print_table(table)
     return EXIT_OK
@@ -205,14 +204,10 @@ def _show(one: _Found, *, for_machines: bool) -> int:
     if for_machines:
         print(json.dumps({**facts, "body": body}))
     else:
-        print(f"{facts['event']} of webhook {facts['webhook']}, {_when(facts['at'])} UTC")
+        print(f"{facts['event']} of webhook {facts['webhook']}, {utc_time(facts['at'])} UTC")
         print(f"not accepted: {facts['why']}")
         print(json.dumps(body, indent=2, ensure_ascii=False))
     return EXIT_OK
-
-
-def _when(at: int) -> str:
-    return f"{datetime.fromtimestamp(at / 1000, UTC):%Y-%m-%d %H:%M:%S}"
 
 
 def _report(done: list[str], left: list[tuple[str, str]], arguments: Mapping[str, Any]) -> int:

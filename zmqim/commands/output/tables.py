@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterable
+from datetime import UTC, datetime
 from typing import Any, TextIO
 
 from rich.console import Console, ConsoleOptions, RenderableType
@@ -19,6 +20,11 @@ PIPE_WIDTH = 200
 def print_table(table: Table) -> None:
     """Print a table on stdout."""
     stdout_console().print(table)
+
+
+def utc_time(ms: int) -> str:
+    """Return a time in milliseconds since 1970 as a table shows it, in UTC."""
+    return f"{datetime.fromtimestamp(ms / 1000, UTC):%Y-%m-%d %H:%M:%S}"
 
 
 def stdout_console() -> Console:

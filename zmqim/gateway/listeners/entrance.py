@@ -15,6 +15,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any, Final, Protocol
 
 from zmqim import limits
+from zmqim.base.system.tasks import raise_error_of
 from zmqim.gateway.listeners.bounded_socket import BoundedSocket, Places
 from zmqim.gateway.listeners.certificate import POLL_SECONDS, CertificateFiles, CertificateWatch
 from zmqim.gateway.listeners.client_protocols import CLOSE_GRACE_SECONDS
@@ -77,7 +78,7 @@ class ListenerServers:
         self._servers = [await self._server_on(one) for one in self._sockets]
         if self._watch is not None:
             self._renewal = asyncio.create_task(self._renew_for_ever(self._watch))
-            self._renewal.add_done_callback(_raise_fault)
+            self._renewal.add_done_callback(raise_error_of)
 
     @property
     def sockets(self) -> Sequence[BoundedSocket]:
@@ -132,9 +133,3 @@ class ListenerServers:
             asyncio.get_running_loop().remove_reader(listening.fileno())
             await asyncio.sleep(0)  # The old server begins the handshakes that it accepted before.
             server.close()
-
-
-def _raise_fault(task: asyncio.Task[None]) -> None:
-    """Raise the exception that ended the task, so that the loop reports the bug."""
-    if not task.cancelled():
-        task.result()

@@ -38,6 +38,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Final
 
+from zmqim.base.system.tasks import raise_error_of
 from zmqim.gateway.webhooks.delivery import WEBHOOK_TRIES_MAX, Aside, Delivery
 from zmqim.gateway.webhooks.mutes import Unanswered
 from zmqim.gateway.webhooks.page_events import PageEvent
@@ -217,7 +218,7 @@ class Retries:
             backlog.holding.discard(task)
             self.held_bytes -= size
             self._delivery.count_held(-1)
-            _raise_error_of(task)
+            raise_error_of(task)
 
         task = asyncio.create_task(work)
         backlog.holding.add(task)
@@ -277,7 +278,7 @@ class Retries:
         def ended(task: asyncio.Task[None]) -> None:
             self._aside_count -= 1
             del backlog.aside[task]
-            _raise_error_of(task)
+            raise_error_of(task)
 
         if self._aside_count == WEBHOOK_ASIDE_MAX:
             await self._delivery.deliver(event, body, tries_max=1)
@@ -290,8 +291,3 @@ class Retries:
 
 def _channels_of(events: Sequence[PageEvent[Any]]) -> list[Hashable]:
     return list(dict.fromkeys(channel for event in events for channel in event.channels()))
-
-
-def _raise_error_of(task: asyncio.Task[None]) -> None:
-    if not task.cancelled():
-        task.result()  # An internal error ends the process.

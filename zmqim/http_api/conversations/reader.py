@@ -47,7 +47,6 @@ Topic: conversations."""
 FEWER: Final = 4
 """Divisor of the number of messages per channel, after a response was too large."""
 _NEVER = 1 << 63
-_PERSON: Final = int(ChannelType.PERSON)
 _GROUP: Final = int(ChannelType.GROUP)
 _EMPTY_VIEW_BYTES: Final = 64
 """No encoded `HeadView` of a dead channel is longer."""

@@ -113,7 +113,7 @@ from zmqim.chat.features.profiles.model import (
     NAMED_UIDS_MAX,
     ConsentQuery,
 )
-from zmqim.chat.features.rooms.model import ROOM_TYPE, MuteViewers, SetRoomControls
+from zmqim.chat.features.rooms.model import ROOM_TYPE, BanViewers, MuteViewers, SetRoomControls
 from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.bans import banned_heirs
 from zmqim.gateway.partitions.client import request_id
@@ -274,12 +274,17 @@ async def remove_from_group(data: RemoveMembersRequest, caller: GivenCaller) -> 
     expel = Expel(GROUP_TYPE, data.channel_id, data.login_uid, data.uids, *how, request_id())
     check_group(GROUP_TYPE, change.channel_id)
     await _check_users(caller, change, data)
-    result = await caller.write(expel)
-    with suppress(Decided):  # The removal stands, even if the user loses the role meanwhile.
-        while result == REACTIONS_LEFT:
-            result = await caller.write(replace(expel, request_id=request_id()))
-            caller.changed_nothing = False
+    await write_expulsion(caller, expel)
     return Ok()
+
+
+async def write_expulsion(caller: Caller, operation: Expel | BanViewers) -> None:
+    """Write a removal or a ban, and repeat it while reactions are left to recall."""
+    result = await caller.write(operation)
+    with suppress(Decided):  # The first write stands, even if the user loses the role meanwhile.
+        while result == REACTIONS_LEFT:
+            result = await caller.write(replace(operation, request_id=request_id()))
+            caller.changed_nothing = False
 
 
 @group_call(

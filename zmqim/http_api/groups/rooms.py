@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from typing import Annotated, Final
 
 from msgspec import Meta
-from msgspec.structs import replace
 
 from zmqim.base.formats.json_reader import JsonObject
-from zmqim.chat.features.controls.model import REACTIONS_LEFT
 from zmqim.chat.features.rooms.model import ROOM_TYPE, BanViewers
 from zmqim.gateway.partitions.client import request_id
-from zmqim.gateway.partitions.refusals import Decided
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.errors import GROUP_ERRORS, HOOK_ERRORS
 from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.schemas import Flag, Ok, Text, about
-from zmqim.http_api.groups.handlers import group_call
+from zmqim.http_api.groups.handlers import group_call, write_expulsion
 from zmqim.http_api.groups.schemas import ActingUid
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import ask_application, check_bans
@@ -71,11 +67,7 @@ async def ban_viewers(data: BanViewersRequest, caller: GivenCaller) -> Ok:
     await check_known(caller, data.uids)
     room = ROOM_TYPE, data.channel_id, data.login_uid
     ban = BanViewers(*room, data.uids, True, bool(data.recall), request_id())
-    result = await caller.write(ban)
-    with suppress(Decided):  # The ban stands, even if the user stops being a host meanwhile.
-        while result == REACTIONS_LEFT:
-            result = await caller.write(replace(ban, request_id=request_id()))
-            caller.changed_nothing = False
+    await write_expulsion(caller, ban)
     return Ok()
 
 

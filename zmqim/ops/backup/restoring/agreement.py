@@ -147,12 +147,9 @@ class Agreement:
             start = rows[-1][0] + b"\0"
             self._new.flush_after(len(rows))
 
-    def _partition_of(self, route_key: bytes) -> NewPartition:
-        return self._new.partitions[partition_of(route_key, len(self._new.partitions))]
-
     def _tell(self, uid: str, report: DeriveConversations) -> None:
         """Apply a report about a channel in a person's partition, unless the person is erased."""
-        home = self._partition_of(route_key_of_user(uid))
+        home = self._new.partition_of(route_key_of_user(uid))
         # Without an owner number, nobody knows whether the change was before the erasure.
         if home.owners.owner(uid).number or not home.users.is_gone(uid):
             home.conversations.derive(self._hlc, home.owners.without_erased(report))
@@ -160,7 +157,7 @@ class Agreement:
     def _tell_again(self, uid: str, report: DeriveConversations) -> None:
         """Apply a report that a person's partition may have received before. Skip it if the uid was
         erased, has no such conversation, and has no owner number that dates the erasure."""
-        home = self._partition_of(route_key_of_user(uid))
+        home = self._new.partition_of(route_key_of_user(uid))
         row = home.conversations.get(uid, report.channel_type, report.channel_id)
         if row.version >= report.version:
             return
@@ -185,7 +182,7 @@ class Agreement:
         if is_covered and not is_ahead:
             return
         uid = key[5:-CHAN_BYTES].decode()
-        home = self._partition_of(route_key)
+        home = self._new.partition_of(route_key)
         channel = home.heads.find(row.channel_type, row.channel_id)
         command = home.heads.find(row.channel_type, row.channel_id, command=True)
         found = _bounded(row, channel.head.last_sequence, command.head.last_sequence)
@@ -206,7 +203,7 @@ class Agreement:
             one
             for one in row.commands
             if one.sequence
-            <= self._partition_of(route_key_of_head(one.channel_type, one.channel_id))
+            <= self._new.partition_of(route_key_of_head(one.channel_type, one.channel_id))
             .heads.find(one.channel_type, one.channel_id, command=True)
             .head.last_sequence
         ]
@@ -265,7 +262,7 @@ class Agreement:
             is_allowing and head.allow_count > 0,
         )
         derive_rule(
-            self._partition_of(route_key_of_head(ChannelType.PERSON, channel_id)).heads, rule
+            self._new.partition_of(route_key_of_head(ChannelType.PERSON, channel_id)).heads, rule
         )
 
     def _reconcile_head(self, partition: NewPartition, key: bytes, body: bytes) -> None:
@@ -291,7 +288,7 @@ class Agreement:
             # If retention has removed the first message, its report arrived long ago.
             if first is None or stamp_in(first) <= self._since:
                 continue
-            owner = self._partition_of(route_key_of_user(uid)).owners.owner(uid)
+            owner = self._new.partition_of(route_key_of_user(uid)).owners.owner(uid)
             erased_at = erased_upto(owner, *name)
             if erased_at < self._applied[partition_of(route_key, len(self._applied))]:
                 self._tell_again(

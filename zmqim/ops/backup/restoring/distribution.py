@@ -60,7 +60,6 @@ from zmqim.ops.backup.restoring.new_storages import Logged, NewPartition, NewSto
 from zmqim.ops.backup.rows_file import read_rows
 from zmqim.ops.backup.segment_file import open_segment
 from zmqim.replication.state.view import NoRows, RowView
-from zmqim.topology.ring.partitions import partition_of
 
 _OLD_KEYS: Final = Keys(0, 0)
 """Keys of the deletions in the partition that is being read."""
@@ -314,7 +313,7 @@ class Distribution:
         if self._last_home is not None and key.startswith(self._last_home[0]):
             return self._last_home[1]
         uid = kind.uid_in(key)
-        home = self._partition_of(route_key_of_user(uid))
+        home = self._new.partition_of(route_key_of_user(uid))
         # At the end of a key, "ann" can be the beginning of another uid.
         self._last_home = (kind.key_of(uid), home) if len(kind.key) > 1 else None
         return home
@@ -373,7 +372,7 @@ class Distribution:
 
     def _put_head(self, old16: bytes, head: HeadRow) -> None:
         """Store the head of a channel under the first free hash, as the state machine does."""
-        partition = self._partition_of(route_key_of_head(head.channel_type, head.channel_id))
+        partition = self._new.partition_of(route_key_of_head(head.channel_type, head.channel_id))
         head_tag = partition.keys.head_tag
         for chan16 in probes(channel_digest(head.channel_type, head.channel_id, head.command)):
             if partition.view.get(head_tag + chan16) is None:
@@ -434,9 +433,6 @@ class Distribution:
             path = source.folder / source.partition.rows.file
             raise damaged_file(path, f"lacks the head of channel {old16.hex()}")
         return found
-
-    def _partition_of(self, route_key: bytes) -> NewPartition:
-        return self._new.partitions[partition_of(route_key, len(self._new.partitions))]
 
 
 def copies_of(folders: Iterable[Path], stored: StoredFile, opened: ExitStack) -> list[Segment]:

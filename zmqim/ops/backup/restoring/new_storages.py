@@ -51,6 +51,7 @@ from zmqim.storage.disk.interface import JournalBatch, Rows
 from zmqim.storage.stores import Stores, create_stores, open_stores
 from zmqim.topology import Topology
 from zmqim.topology.ring.document import ring_of
+from zmqim.topology.ring.partitions import partition_of
 
 FIRST_TERM: Final = 1
 _FLUSH_ROWS: Final = 10_000
@@ -173,6 +174,10 @@ class NewStorages:
             )
             for number in range(ring.partitions)
         ]
+
+    def partition_of(self, route_key: bytes) -> NewPartition:
+        """Return the new partition that stores the rows of this route key."""
+        return self.partitions[partition_of(route_key, len(self.partitions))]
 
     def flush_after(self, rows: int) -> None:
         """Count handled rows, and call `flush` once there is a row for each partition. `flush`

@@ -45,3 +45,12 @@ def unreadable_file(path: Path, error: OSError) -> UnreadableFile:
     return UnreadableFile(
         f"{path} cannot be read: the disk reports an I/O error.", path=str(path), hint=HINT
     )
+
+
+def read_at(file: FileIO, path: Path, offset: int, size: int) -> bytes:
+    """Return up to `size` bytes from `offset`. Raise `UnreadableFile` for an I/O error."""
+    try:
+        file.seek(offset)
+        return file.read(size) or b""
+    except OSError as error:
+        raise unreadable_file(path, error) from error

@@ -17,7 +17,7 @@ from typing import Final, NamedTuple
 from zmqim.base.disk.files import disk_errors
 from zmqim.errors import DamagedData, DamagedRange
 from zmqim.storage.disk.folder.damage import damaged
-from zmqim.storage.disk.folder.unreadable import unreadable_file
+from zmqim.storage.disk.folder.unreadable import read_at
 from zmqim.storage.disk.interface import END_OF_KEYS
 from zmqim.storage.disk.leveldb.log_records import BLOCK_BYTES, FIRST, FULL, HEADER, LAST, MIDDLE
 from zmqim.storage.disk.leveldb.logs import BATCH
@@ -79,7 +79,7 @@ def _block(
     """
     offset, head, sequence = place
     size = BLOCK_BYTES - offset % BLOCK_BYTES
-    block = _read(file, log, offset, size)
+    block = read_at(file, log, offset, size)
     at = unreported = 0
     while len(block) - at >= HEADER.size:
         _, length, kind = HEADER.unpack_from(block, at)
@@ -113,11 +113,3 @@ def _block(
         raise damaged(log, "was cut")
     yield unreported
     return _Place(offset + len(block), head, sequence)
-
-
-def _read(file: FileIO, log: Path, offset: int, size: int) -> bytes:
-    try:
-        file.seek(offset)
-        return file.read(size) or b""
-    except OSError as error:
-        raise unreadable_file(log, error) from error

@@ -18,7 +18,7 @@ from zlib_ng.zlib_ng import crc32
 from zmqim.base.disk.files import disk_errors
 from zmqim.errors import DamagedData, DamagedRange
 from zmqim.storage.disk.folder.damage import damaged
-from zmqim.storage.disk.folder.unreadable import unreadable_file
+from zmqim.storage.disk.folder.unreadable import read_at
 from zmqim.storage.disk.interface import END_OF_KEYS
 from zmqim.storage.disk.leveldb.database import CRC_RESIDUE
 from zmqim.storage.disk.leveldb.tables import (
@@ -68,7 +68,7 @@ def _parts(file: FileIO, table: Path, is_needed: IsNeeded) -> Iterator[int | Dam
     """
     damage: DamagedRange | None = None
     try:
-        footer = _read(file, table, max(0, _size(file) - FOOTER_BYTES), FOOTER_BYTES)
+        footer = read_at(file, table, max(0, _size(file) - FOOTER_BYTES), FOOTER_BYTES)
         numbers = list(varints(footer[: -len(MAGIC)], 0))
         is_whole = len(footer) == FOOTER_BYTES and footer[-len(MAGIC) :] == MAGIC
         if not is_whole or len(numbers) < 4 or any(number for number, _ in numbers[4:]):
@@ -120,7 +120,7 @@ def _block(file: FileIO, table: Path, offset: int, size: int) -> Generator[int, 
     what = f"has a damaged block at byte {offset}"
     if offset + size + TRAILER_BYTES > _size(file):
         raise damaged(table, what)
-    block = _read(file, table, offset, size + TRAILER_BYTES)
+    block = read_at(file, table, offset, size + TRAILER_BYTES)
     crc, start, end = 0, 0, size + 1
     while end - start > STEP_BYTES:
         crc = crc32c(block[start : start + STEP_BYTES], crc)
@@ -151,11 +151,3 @@ def _place(body: bytes) -> tuple[int, int]:
 
 def _size(file: FileIO) -> int:
     return fstat(file.fileno()).st_size
-
-
-def _read(file: FileIO, table: Path, offset: int, size: int) -> bytes:
-    try:
-        file.seek(offset)
-        return file.read(size) or b""
-    except OSError as error:
-        raise unreadable_file(table, error) from error
