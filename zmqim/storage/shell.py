@@ -106,6 +106,9 @@ def _run(context: ProcessContext) -> None:
     bootstrap = load_bootstrap(context, ring)
     # Open existing data before any message is sent, so that damaged data joins no cluster.
     opened = None if bootstrap.phase is Phase.WAITING else open_storage(context, ring, bootstrap)
+    if opened and bootstrap.phase is Phase.JOINING and not _logged_ms(opened[1]):
+        opened[0].close()  # The last process may have ended before it heard the cluster's time.
+        opened = None
     endpoint = BusEndpoint(
         identity,
         topology,
@@ -125,11 +128,14 @@ def _run(context: ProcessContext) -> None:
                 return
             opened = open_storage(context, ring, bootstrap)
         stores, core = opened
-        times = [ms_of(one.log.hlc) for one in core.multi_raft.cores.values()]
-        # A founder takes no time from another one, whose clock is as unchecked as its own.
-        heard_ms = storage_bootstrap.cluster_ms if bootstrap.phase is Phase.JOINING else 0
-        last_ms = max([heard_ms, *times])
-        CLOCK.start(context.data / "run", context.logger.warning, saves=True, logged_ms=last_ms)
+        CLOCK.start(
+            context.data / "run",
+            context.logger.warning,
+            saves=True,
+            logged_ms=_logged_ms(core),
+            # A founder takes no time from another one, whose clock is as unchecked as its own.
+            heard_ms=storage_bootstrap.cluster_ms if bootstrap.phase is Phase.JOINING else 0,
+        )
         endpoint.hear_time = CLOCK.hear
         if warning := context.note_data():
             context.logger.warning(warning)
@@ -147,6 +153,11 @@ def _run(context: ProcessContext) -> None:
         raise
     finally:
         endpoint.close()
+
+
+def _logged_ms(core: StorageCore) -> int:
+    """Return the time of the newest log entry, or 0 if the logs are empty."""
+    return max([ms_of(one.log.hlc) for one in core.multi_raft.cores.values()], default=0)
 
 
 def load_bootstrap(context: ProcessContext, ring: RingDocument) -> BootstrapCore:

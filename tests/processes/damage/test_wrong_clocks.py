@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import time
 from base64 import b64decode, b64encode
 from collections.abc import Iterator
@@ -15,6 +16,7 @@ import pytest
 from helpers.real.running_cluster import (
     ClusterMaker,
     RunningCluster,
+    on_hosts,
     topology_text,
     wait_for,
     zmqim,
@@ -24,6 +26,10 @@ from helpers.real.two_builds import shared_export
 from tools.chaos.cluster import FAKETIME
 from zmqim.client.http import call
 from zmqim.errors import ZmqimError
+from zmqim.node.folders import DataFolder
+from zmqim.storage.disk.folder.identity import open_node, read_bootstrap_record
+from zmqim.storage.stores import create_stores
+from zmqim.topology import read_learned
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs_faketime, pytest.mark.promise("P21")]
 TOPOLOGY = "partitions = 2"
@@ -38,7 +44,9 @@ def set_year(cluster: RunningCluster, year: int = 0) -> None:
 
 
 @contextmanager
-def running(cluster: RunningCluster, build: Path | None = None) -> Iterator[None]:
+def running(
+    cluster: RunningCluster, build: Path | None = None, *, wait: bool = True
+) -> Iterator[None]:
     """Run the cluster with the clock of `set_year`."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("LD_PRELOAD", str(FAKETIME[0]))
@@ -48,15 +56,14 @@ def running(cluster: RunningCluster, build: Path | None = None) -> Iterator[None
         patch.setenv("FAKETIME_FORCE_MONOTONIC_FIX", "0")
         if build is not None:
             patch.setenv("PYTHONPATH", str(build))
-        cluster.up()
+        cluster.up(wait=wait)
     yield
     cluster.kill_all()
 
 
 def post(cluster: RunningCluster, path: str, seconds: float = 30, **fields: object) -> Any:
-    return asyncio.run(
-        call(cluster.http, path, fields, key=cluster.api_key, deadline_seconds=seconds)
-    )
+    key = cluster.api_key_given or cluster.api_key
+    return asyncio.run(call(cluster.http, path, fields, key=key, deadline_seconds=seconds))
 
 
 def send(cluster: RunningCluster, words: str, seconds: float = 30) -> None:
@@ -108,25 +115,45 @@ def test_a_jump_and_a_start_with_a_wrong_clock_leave_no_trace(new_cluster: Clust
         assert list(history(cluster)) == ["before", "in 2250", "in 2080", "after"]
 
 
-def test_a_joining_storage_confirms_no_wrong_clock(new_cluster: ClusterMaker) -> None:
-    cluster = new_cluster(topology_text(storages=3, replicas=3, extra=TOPOLOGY))
-    set_year(cluster)
-    with running(cluster):
-        send(cluster, "before")
-        set_year(cluster, 2080)
+def interrupt_a_join(new: RunningCluster, member: Path) -> None:
+    """Leave the folder of a storage that ended as soon as it had the bootstrap record."""
+    topology, folder = read_learned(new.topology.read_text()), new.data / "storage-3"
+    DataFolder(new.data).create()
+    node = open_node(folder, topology.cluster_id, os.urandom)
+    create_stores(folder, node.node_uuid, topology, read_bootstrap_record(member))
+    node.lock.release()
 
-        def doubts(name: str) -> int:
-            return sum("has jumped to 2080" in one["event"] for one in cluster.log(name))
 
-        wait_for(lambda: all(doubts(f"storage-{one}") for one in "123"), 30, "the doubts")
-        before = doubts("storage-3")
-        # Without this file and its folder, the node knows as little as one on a new host.
-        (cluster.data / "run" / "clock.json").unlink()
-        cluster.kill("storage-3")
-        (cluster.data / "storage-3").rename(cluster.folder / "lost")
-        wait_for(lambda: doubts("storage-3") > before, 30, "the doubt of the new node")
-        cluster.wait_alive()
-        check_new_message(cluster, "after")
+@pytest.mark.parametrize(("year", "is_interrupted"), [(2025, False), (2080, True)])
+def test_a_joining_storage_confirms_no_wrong_clock(
+    new_cluster: ClusterMaker, year: int, is_interrupted: bool
+) -> None:
+    text = on_hosts(
+        topology_text(storages=3, replicas=3, extra=TOPOLOGY),
+        left=["gateway-1", "router-1", "storage-1", "storage-2"],
+        right=["storage-3"],
+    )
+    left, lost, new = hosts = [new_cluster(text, host) for host in ("left", "right", "right")]
+    for host in hosts:
+        host.api_key_given = "k" * 40
+        set_year(host)
+
+    def doubts(host: RunningCluster, name: str) -> bool:
+        log = host.data / "logs" / f"{name}.log"
+        return log.exists() and f"has jumped to {year}" in log.read_text()
+
+    with running(lost, wait=False), running(left):
+        send(left, "before")
+        lost.kill_all()
+        set_year(left, year)
+        set_year(new, year)
+        wait_for(lambda: doubts(left, "storage-1") and doubts(left, "storage-2"), 30, "doubts")
+        if is_interrupted:
+            interrupt_a_join(new, left.data / "storage-1")
+        with running(new, wait=False):
+            wait_for(lambda: doubts(new, "storage-3"), 30, "the doubt of the new node")
+            left.wait_alive()
+            check_new_message(left, "after")
 
 
 @pytest.mark.parametrize(

@@ -61,22 +61,29 @@ class WallClock:
         self._confirmed_ms = 0
 
     def start(
-        self, folder: Path, warn: Callable[[str], object], *, saves: bool, logged_ms: int = 0
+        self,
+        folder: Path,
+        warn: Callable[[str], object],
+        *,
+        saves: bool,
+        logged_ms: int = 0,
+        heard_ms: int = 0,
     ) -> None:
         """Check all further readings against the last believed time, which a file in `folder` has.
         `warn` gets the warnings about jumps. With `saves`, keep writing the time there.
 
-        `logged_ms` is the time of a storage node's newest log entry, or that of the cluster which
-        it joins. It takes the place of a missing file, unless it is in the future: then a wrong
-        clock of release 0.4 may have written it. FIRST_MS to END_MS are the times that message ids
-        can have.
+        `logged_ms` is the time of a storage node's newest log entry. It takes the place of a
+        missing file, unless it is in the future: then a wrong clock of release 0.4 may have written
+        it. A joining storage node has no entry, and takes `heard_ms`, the time of its cluster.
+        FIRST_MS to END_MS are the times that message ids can have.
         """
         reading = time.time_ns() // 1_000_000
         last = _LastTime()
         with suppress(OSError, msgspec.DecodeError):
             last = msgspec.json.decode((folder / LAST_TIME_NAME).read_bytes(), type=_LastTime)
         if not FIRST_MS <= last.time_ms < END_MS:
-            last = _LastTime(logged_ms if FIRST_MS <= logged_ms < min(reading, END_MS) else 0)
+            is_logged = FIRST_MS <= logged_ms < min(reading, END_MS)
+            last = _LastTime(logged_ms if is_logged else heard_ms)
         now = _now()
         self._checked = CheckedClock(now, last.time_ms, last.leaps)
         self._folder, self._warn, self._saves = folder, warn, saves

@@ -13,7 +13,7 @@ from typing import assert_never
 from zmqim.bus.effects import BusSend, LinkState, Peer, View
 from zmqim.bus.endpoint import BusEndpoint, feed, perform_send
 from zmqim.bus.messages import Message, Role
-from zmqim.ids import Milliseconds, NodeName, NodeUuid
+from zmqim.ids import END_MS, FIRST_MS, Milliseconds, NodeName, NodeUuid
 from zmqim.limits import BOOTSTRAP_REPEAT_MS
 from zmqim.process import ProcessContext
 from zmqim.replication.meta.bootstrap import (
@@ -47,9 +47,15 @@ class StorageBootstrap:
         phase = self.bootstrap.phase
         return phase is Phase.READY or (phase is Phase.JOINING and self.cluster_ms > 0)
 
+    @property
+    def wait_reason(self) -> str:
+        """What the storage waits for, while the bootstrap is not over."""
+        return self.bootstrap.wait_reason or "waits for the time of another storage"
+
     def hear_time(self, storage_ms: int) -> None:
         """Keep the time in the heartbeat of a storage, if it has one."""
-        self.cluster_ms = storage_ms or self.cluster_ms
+        if FIRST_MS <= storage_ms < END_MS:
+            self.cluster_ms = storage_ms
 
     def peer_up(self, now: Milliseconds, peer: Peer) -> None:
         """Remember a newly linked process. Only storages take part in the bootstrap."""
@@ -91,11 +97,11 @@ def begin(
     said = ""
 
     def status() -> dict[str, object]:
-        reason = bootstrap.wait_reason or "waits for the time of another storage"
-        return {**endpoint.seen(), "problems": [reason, *endpoint.problems()]}
+        problems = [storage_bootstrap.wait_reason, *endpoint.problems()]
+        return {**endpoint.seen(), "problems": problems}
 
     endpoint.hear_time, endpoint.tells_time = storage_bootstrap.hear_time, False
-    while not storage_bootstrap.is_over:
+    while True:
         now = now_ms()
         if context.stopping.requested:
             endpoint.leave(now)
@@ -104,18 +110,19 @@ def begin(
         for effect in bootstrap.turn(now):
             _perform(context, endpoint, storage_bootstrap, now, effect)
         endpoint.flush(now)
-        if bootstrap.wait_reason != said:
-            said = bootstrap.wait_reason
+        if storage_bootstrap.is_over:
+            endpoint.tells_time = True
+            return True
+        if storage_bootstrap.wait_reason != said:
+            said = storage_bootstrap.wait_reason
             if bootstrap.needs_operator:
                 context.logger.warning(said)
             else:
                 context.logger.info("the cluster has not finished its first start", why=said)
-        due = now if storage_bootstrap.is_over else bootstrap.next_wake()
+        due = bootstrap.next_wake()
         wake = min(endpoint.next_wake(now), now + BOOTSTRAP_REPEAT_MS if due is None else due)
         if control_fd in endpoint.wait(max(0, wake - now), extra_fds):
             context.control.serve(status)
-    endpoint.tells_time = True
-    return True
 
 
 def _perform(
