@@ -188,6 +188,11 @@ def test_toml_that_only_looks_newer_is_read(value: str) -> None:
     assert not Document(f"key = {value}\nat = 2020-01-01T07:30:00+08:00\n").faults
 
 
+@pytest.mark.parametrize("value", ['"""a""""  # "}', "['''a''''', ']]]']"])
+def test_a_long_string_may_end_with_quotes(value: str) -> None:
+    assert not Document(f"key = {value}\n").faults
+
+
 def test_signs_beyond_ascii_may_stand_in_strings_and_comments() -> None:
     typed = BASE + '# “a comment”，\n[data]\nfolder = "数据＝"\n'
     assert parse(typed, "t.toml").data_folder == "数据＝"
