@@ -134,7 +134,7 @@ PROBES_US_MAX = 15 * SECOND
 REMOVAL_US_MAX = 40 * SECOND
 """Maximum time until the leaders have removed all deleted content."""
 SEAL_US_MAX = 60 * SECOND
-"""Maximum time for one `zmqim segment seal` after the faults."""
+"""Maximum time for one `zmqim segment seal` after the faults, besides the deletion of old rows."""
 SEALS_MAX = 2
 """Maximum number of runs of this command until it reports no open work. During the first run, a
 partition may get another leader."""
@@ -802,7 +802,7 @@ class Simulation:
             if self.webhook is not None:
                 self.world.run_until(self.world.now + WEBHOOK_US)
             sealing.ask_all()
-            self._must("the seal ends", SEAL_US_MAX, sealing.is_done)
+            self._must("the seal ends", SEAL_US_MAX + sealing.garbage_us(), sealing.is_done)
             if not sealing.open_work():
                 sealing.note_disks()
                 return

@@ -15,6 +15,7 @@ from tools.simulator.checks.history import History
 from tools.simulator.cluster.nodes import StorageNode
 from tools.simulator.world import MS, SECOND, World
 from zmqim.storage.disk.interface import JournalBatch
+from zmqim.storage.snapshots.garbage import GARBAGE_PAUSE_MS
 
 PAUSE_US: Final = (200 * MS, 5 * SECOND)
 POLL_US: Final = 50 * MS
@@ -62,6 +63,16 @@ class SealingOperator:
         """Run the command for all storages."""
         for storage in self._storages:
             storage.ask_to_seal()
+
+    def garbage_us(self) -> int:
+        """Return the time that the storages need to delete the rows of replaced replicas. A seal
+        waits for that, and some plans delete only two rows in a step."""
+        steps = [
+            len(one.disk.rows.scan(dead.prefix, dead.stop)) // one.sizes.garbage_rows
+            for one in self._storages
+            for dead in one.core.garbage._dead
+        ]
+        return sum(steps) * GARBAGE_PAUSE_MS * MS
 
     def is_done(self) -> bool:
         """Return True if the command has ended."""
