@@ -79,6 +79,7 @@ PYTHON = r"""#!/bin/sh -e
 mkdir -p "$3/bin"
 cat > "$3/bin/pip" <<END
 #!/bin/sh -e
+[ "\$1 \$2 \$4" != "install --constraint lru-dict" ] || exec test -f "\${3#file://}"
 [ "\$1" = install ] && [ -d "\${2%[*}" ]
 ln -sf @ZMQIM@ "$3/bin/zmqim"
 END
