@@ -49,7 +49,7 @@ class StorageBootstrap:
 
     @property
     def wait_reason(self) -> str:
-        """What the storage waits for, while the bootstrap is not over."""
+        """The reason why the storage waits, for the log and `zmqim status`."""
         return self.bootstrap.wait_reason or "waits for the time of another storage"
 
     def hear_time(self, storage_ms: int) -> None:
