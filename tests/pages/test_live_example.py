@@ -373,6 +373,34 @@ def test_a_reader_keeps_the_place_when_the_room_comes_again(site, chromium):
     assert page.run(f"{scroll}.scrollTop") == 100
 
 
+def test_a_reader_keeps_the_place_below_the_stuck_message_of_a_host(site, chromium):
+    site.open_room("stuck")
+    page = site.visit(chromium)
+    with site.crowd():
+        page.wait("texts().length === 200")
+    site.say("ada", "Listen")
+    # The message must stay at the top, however slow this machine is.
+    page.run("{ const now = Date.now(); Date.now = () => now; }")
+    with site.crowd():
+        page.wait("texts().slice(0, -60).includes('Listen')")
+    site.say("fan0", "Drawn")
+    page.wait("texts().at(-1) === 'Drawn' && deep.querySelector('.stuck') !== null")
+
+    # A busy phone gets further messages before its next frame. They push old rows out of the list.
+    page.run("window.draws = []; window.nextFrame = requestAnimationFrame")
+    page.run("void (requestAnimationFrame = (draw) => draws.push(draw))")
+    with site.crowd():
+        page.wait("room.messages.slice(0, -30).some((it) => it.payload.content === 'Drawn')")
+    page.run("deep.querySelector('#scroll').scrollTop -= 200")
+    page.wait("room.isPaused")
+    place = "deep.querySelector('#messages li:last-child').getBoundingClientRect().top"
+    before = page.run(place)
+    page.run("requestAnimationFrame = nextFrame; draws.forEach((it) => requestAnimationFrame(it))")
+    page.wait("texts().length < 200")
+    assert page.run(place) == pytest.approx(before, abs=1)
+    assert page.run("room.isPaused && texts().at(-1)") == "Drawn"
+
+
 def heap_of(page: Page) -> tuple[int, int]:
     """Return the bytes of the heap and the number of nodes, without garbage."""
     page.call("HeapProfiler.collectGarbage")

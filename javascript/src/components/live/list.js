@@ -156,9 +156,9 @@ export class LiveList {
   /** @param {HTMLElement[]} nodes A deletion above the reader's place must not move that place. */
   #arrange(nodes) {
     const scroll = this.#scroll;
-    const anchor = this.#isScrolledUp
-      ? nodes.find((one) => one.isConnected && one.offsetTop >= scroll.scrollTop)
-      : null;
+    // A stuck row moves with the view, so it marks no place.
+    const marks = nodes.filter((one) => one.isConnected && one !== this.#stuck);
+    const anchor = this.#isScrolledUp && marks.find((one) => one.offsetTop >= scroll.scrollTop);
     const offset = anchor ? anchor.offsetTop - scroll.scrollTop : 0;
     this.#older.hidden = !this.#room?.hasOlder;
     arrange(this.#list, nodes);
