@@ -434,7 +434,8 @@ def test_a_phone_keeps_its_rows_and_memory_and_holds_still_in_a_crowd(site, chro
         assert page.run("texts().length") == 200
 
         page.run(f"{scroll}.scrollTop -= 1000")
-        page.wait("room.missed > 20")
+        # The first frame of the pause drops the rows that have left the room since the last frame.
+        page.wait("room.missed > 20 && texts().length === room.messages.length")
         held, top = page.run(f"[texts(), {scroll}.scrollTop]")
         last = page.run("room.messages.at(-1).sequence")
         page.wait("room.missed > 210")
