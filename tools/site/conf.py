@@ -46,7 +46,9 @@ html_show_copyright = False
 html_use_index = False
 html_search_scorer = str(Path(__file__).with_name("ranking.js"))
 
-gc.set_threshold(50_000, 10, 10)  # Sphinx keeps many objects, which each collection would visit.
+# Each page copies the whole navigation. With a lower threshold, these copies survive a collection,
+# and Python visits them again with all the objects that Sphinx keeps.
+gc.set_threshold(2_000_000, 10, 10)
 
 
 def setup(app: Sphinx) -> None:
