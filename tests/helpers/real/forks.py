@@ -48,16 +48,21 @@ MODULES = (
     "zmqim.gateway.shell",
     "zmqim.node.main",
     "zmqim.node.shared_secrets",
+    "zmqim.ops.backup.nightly.log_sender",
+    "zmqim.ops.backup.nightly.steps",
     "zmqim.router.shell",
     "zmqim.storage.shell",
 )
 """The modules that the server imports besides the commands and the listeners."""
 PROGRAMS = ("zmqim", "zmqim.cli", "zmqim.node.main", "zmqim.ops.bench.", "tools.bench.")
 """The modules that start as forks. A name with a dot at its end stands for a package."""
+CHILDREN = (["zmqim.child", "nightly-backup"],)
+"""The children that start as forks. The others import little, or must do without imports."""
 PARENTS = ("up", "join", "wukongim", "bench")
 """The commands that start further programs of zmqim. The tools do so too."""
 LATE_VARIABLES = (
-    "ZMQIM_", "WK_", "PYTEST_", "PYTHONUNBUFFERED", "NODE_", "IM_SECRET", "CHAT_JWT_SECRET",
+    "ZMQIM_", "WK_", "PYTEST_", "PYTHONUNBUFFERED", "NODE_", "IM_SECRET", "CHAT_", "TURN_",
+    "XDG_STATE_HOME", "RESTIC_", "AWS_",
 )  # fmt: skip
 """The variables that no import reads, so a fork may have other values than the server."""
 FLAGS = ("-P", "-B", "-u")
@@ -229,7 +234,8 @@ def _replaces_a_module(path: Path) -> bool:
 
 
 def _is_program(words: list[str], folder: Path) -> bool:
-    """Return True if the words run a module of PROGRAMS from the package that we have imported."""
+    """Return True if the words run one of PROGRAMS or CHILDREN from the package that we have
+    imported."""
     if words[0] != sys.executable or "-m" not in words[:-1] or not folder.is_dir():
         return False
     place = words.index("-m")
@@ -238,7 +244,9 @@ def _is_program(words: list[str], folder: Path) -> bool:
     if "-P" not in flags and package.exists() and not package.samefile(zmqim.__path__[0]):
         return False
     packages = tuple(name for name in PROGRAMS if name.endswith("."))
-    return set(flags) <= set(FLAGS) and (module in PROGRAMS or module.startswith(packages))
+    is_child = words[place + 1 : place + 3] in CHILDREN
+    is_known = module in PROGRAMS or module.startswith(packages) or is_child
+    return set(flags) <= set(FLAGS) and is_known
 
 
 def _conditions(environment: Mapping[str, str]) -> list[object]:
