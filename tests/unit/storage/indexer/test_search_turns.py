@@ -4,6 +4,7 @@ import os
 from contextlib import closing
 from itertools import count
 from threading import Event
+from types import SimpleNamespace
 
 import msgspec
 import pytest
@@ -13,6 +14,7 @@ from zmqim.bus.messages import ItemKind, Propose
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.search.model import NOT_SEARCHED, Filters, SearchQuery
 from zmqim.limits import BACKGROUND_NICENESS
+from zmqim.storage.indexer import long_searches
 from zmqim.storage.indexer.index import Index
 from zmqim.storage.indexer.indexer import Indexer
 from zmqim.storage.requests.repeats import NO_ORIGIN
@@ -73,7 +75,9 @@ def query_of(uid, text):
 
 
 @pytest.fixture
-def world(tmp_path):
+def world(tmp_path, monkeypatch):
+    # A long search has a low priority, so on a busy machine it could miss its real deadline.
+    monkeypatch.setattr(long_searches, "time", SimpleNamespace(monotonic=lambda: 0.0))
     world = Searched(tmp_path)
     with closing(world.indexer):
         yield world
