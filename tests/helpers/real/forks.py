@@ -61,7 +61,7 @@ CHILDREN = (["zmqim.child", "nightly-backup"],)
 PARENTS = ("up", "join", "wukongim", "bench")
 """The commands that start further programs of zmqim. The tools do so too."""
 LATE_VARIABLES = (
-    "ZMQIM_", "WK_", "PYTEST_", "PYTHONUNBUFFERED", "NODE_", "IM_SECRET", "CHAT_", "TURN_",
+    "ZMQIM_", "WK_", "PYTEST_", "PYTHONUNBUFFERED", "NODE_", "IM_SECRET", "CHAT_JWT_SECRET",
     "XDG_STATE_HOME", "RESTIC_", "AWS_",
 )  # fmt: skip
 """The variables that no import reads, so a fork may have other values than the server."""

@@ -157,8 +157,11 @@ export class LiveList {
   #arrange(nodes) {
     const scroll = this.#scroll;
     // A stuck row moves with the view, so it marks no place.
-    const marks = nodes.filter((one) => one.isConnected && one !== this.#stuck);
-    const anchor = this.#isScrolledUp && marks.find((one) => one.offsetTop >= scroll.scrollTop);
+    const anchor =
+      this.#isScrolledUp &&
+      nodes.find(
+        (one) => one.isConnected && one !== this.#stuck && one.offsetTop >= scroll.scrollTop,
+      );
     const offset = anchor ? anchor.offsetTop - scroll.scrollTop : 0;
     this.#older.hidden = !this.#room?.hasOlder;
     arrange(this.#list, nodes);

@@ -4,7 +4,6 @@ import os
 from contextlib import closing
 from itertools import count
 from threading import Event
-from types import SimpleNamespace
 
 import msgspec
 import pytest
@@ -14,9 +13,9 @@ from zmqim.bus.messages import ItemKind, Propose
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.search.model import NOT_SEARCHED, Filters, SearchQuery
 from zmqim.limits import BACKGROUND_NICENESS
-from zmqim.storage.indexer import long_searches
 from zmqim.storage.indexer.index import Index
 from zmqim.storage.indexer.indexer import Indexer
+from zmqim.storage.indexer.long_searches import LongSearches
 from zmqim.storage.requests.repeats import NO_ORIGIN
 from zmqim.storage.search.service import SEARCH_MS_MAX, SearchService
 from zmqim.storage.search.source import Source
@@ -77,7 +76,8 @@ def query_of(uid, text):
 @pytest.fixture
 def world(tmp_path, monkeypatch):
     # A long search has a low priority, so on a busy machine it could miss its real deadline.
-    monkeypatch.setattr(long_searches, "time", SimpleNamespace(monotonic=lambda: 0.0))
+    start = LongSearches.start
+    monkeypatch.setattr(LongSearches, "start", lambda *given: start(*given[:-1], given[-1] + 600))
     world = Searched(tmp_path)
     with closing(world.indexer):
         yield world
