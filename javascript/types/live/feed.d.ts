@@ -17,6 +17,9 @@ export class Feed {
     putOlder(page: Message[], hasMore: boolean): void;
     /** Drop the messages from the history, so that the reader can page through a gap again. */
     dropOlder(onlyWithGap?: boolean): void;
+    /** @param {number} end The last sequence to hold. If none is left up to it, hold the newest. */
+    hold(end: number): void;
+    resume(): void;
     /**
      * A message that stays keeps its object, and a pause keeps its end. Older messages go, because
      * nothing tells whether they were deleted meanwhile.

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{j as m,k as o}from"../client/parts/chunk-YY2O5A5C.js";import"../client/parts/chunk-7YW6BIGV.js";m("zmqim-badge",o);export{o as BadgeElement};
+import{j as m,k as o}from"../client/parts/chunk-BJ6Q7DU2.js";import"../client/parts/chunk-2IIUVXVD.js";m("zmqim-badge",o);export{o as BadgeElement};

@@ -62,6 +62,19 @@ export class Feed {
     if (!onlyWithGap || this.#older.gap) this.#older = { messages: [], gap: 0, hasAll: false };
   }
 
+  /** @param {number} end The last sequence to hold. If none is left up to it, hold the newest. */
+  hold(end) {
+    const stays = this.newest.filter((one) => one.sequence <= end);
+    this.held = stays.length ? stays : [...this.newest];
+    this.missed = this.newest.length - this.held.length;
+  }
+
+  resume() {
+    this.dropOlder(true);
+    this.held = null;
+    this.missed = 0;
+  }
+
   /**
    * A message that stays keeps its object, and a pause keeps its end. Older messages go, because
    * nothing tells whether they were deleted meanwhile.
@@ -76,10 +89,7 @@ export class Feed {
       const isSame = JSON.stringify(old.payload) === JSON.stringify(one.payload);
       return Object.assign(old, one, isSame && { payload: old.payload });
     });
-    const end = this.held?.at(-1)?.sequence ?? 0;
-    const stays = this.newest.filter((one) => one.sequence <= end);
-    this.held &&= stays.length ? stays : [...this.newest];
-    this.missed = this.held ? this.newest.length - this.held.length : 0;
+    if (this.held) this.hold(this.held.at(-1)?.sequence ?? 0);
     this.#skips = new WeakMap();
     this.#skipped = 0;
     for (const sequence of leftOut) {

@@ -136,17 +136,15 @@ export class LiveRoom {
 
   /**
    * Hold `messages` still, or with `on` false resume. `last` is the last rendered message: later
-   * ones wait too. Edits and deletions still apply. If the client enters the room again, it drops
-   * all but the newest 50 messages.
+   * ones wait too, unless they have pushed it out. Edits and deletions still apply. If the client
+   * enters the room again, it drops all but the newest 50 messages.
    * @param {Message} [last]
    */
   pause(on = true, last) {
     const { feed } = this.#watch;
     if (on === this.isPaused) return;
-    if (!on) feed.dropOlder(true);
-    const end = last?.sequence || Infinity;
-    feed.held = on ? feed.newest.filter((one) => one.sequence <= end) : null;
-    feed.missed = feed.held ? feed.newest.length - feed.held.length : 0;
+    if (on) feed.hold(last?.sequence || Infinity);
+    else feed.resume();
     this.#session.changed();
   }
 

@@ -62,8 +62,16 @@ const payload = btoa(JSON.stringify({ type: 1, content: "edited" }));
 event("changed", { messages: [{ message_seq: 8, message_idstr: "8", from_uid: "ann", payload }] });
 assert.deepEqual([room.messages.map((one) => one.text), room.missed], [["edited"], 5_100]);
 assert.deepEqual(["ann", "u9", "u5108"].map((uid) => room.nameOf(uid)), ["Ann", "u9", "Fan"]);
+const [pushedOut] = room.messages;
 room.pause(false);
 assert.deepEqual([room.messages.length, room.messages.at(-1).sequence], [200, 5_108]);
+
+// An app that has rendered none of the newest messages gets no empty list.
+for (const [last, length, missed] of [[room.messages[149], 150, 50], [pushedOut, 200, 0]]) {
+  room.pause(true, last);
+  assert.deepEqual([room.messages.length, room.missed], [length, missed]);
+  room.pause(false);
+}
 assert.throws(() => room.send("hello"), { code: "guest" });
 await assert.rejects(chat.call("/user/blocked"), { code: "guest" });
 

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{a as d,d as M,q as I,r as T,u as S}from"./chunk-YY2O5A5C.js";import"./chunk-7YW6BIGV.js";var j='"Apple Color Emoji", "Segoe UI Emoji", "Noto Color Emoji", sans-serif',A=["","🏻","🏼","🏽","🏾","🏿"],h=[{name:"faces",sign:"😀",ranges:`1f600-1f637 1f641-1f644 263a 2639 1f910-1f917 1f920-1f925 1f927-1f92f 1f970-1f976
+import{a as d,d as M,q as I,r as T,u as S}from"./chunk-BJ6Q7DU2.js";import"./chunk-2IIUVXVD.js";var j='"Apple Color Emoji", "Segoe UI Emoji", "Noto Color Emoji", sans-serif',A=["","🏻","🏼","🏽","🏾","🏿"],h=[{name:"faces",sign:"😀",ranges:`1f600-1f637 1f641-1f644 263a 2639 1f910-1f917 1f920-1f925 1f927-1f92f 1f970-1f976
       1f978-1f97a 1f9d0 1fae0-1fae5 1fae8-1fae9 1f479-1f47b 1f47d-1f480 1f4a9 1f638-1f640 1f648-1f64a`},{name:"people",sign:"👋",ranges:`1f446-1f450 270a-270d 261d 1f590-1f596 1f918-1f91f 1f90c 1f90f 1f932-1f933 1faf0-1faf8
       1f64b-1f64f 1f645-1f647 1f4aa 1f440-1f445 1f9e0 1f926 1f930-1f931 1f934-1f939 1f466-1f478 1f47c
       1f481-1f483 1f485-1f487 1f574-1f575 1f57a 1f9b8-1f9b9 1f9cd-1f9cf 1f9d1-1f9df 1f3c3 1f6b6`},{name:"nature",sign:"🐻",ranges:`1f400-1f43f 1f980-1f9ae 1f54a 1f577-1f578 1f490 1f940 1f330-1f344 1fab0-1fabf 2600-2604

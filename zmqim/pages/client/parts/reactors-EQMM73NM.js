@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{H as g,a as t,d as f,fa as w,o as h,x as y}from"./chunk-YY2O5A5C.js";import{D as m}from"./chunk-7YW6BIGV.js";var v=`
+import{H as g,a as t,d as f,fa as w,o as h,x as y}from"./chunk-BJ6Q7DU2.js";import{D as m}from"./chunk-2IIUVXVD.js";var v=`
 .reactor-list { max-height: 55dvh; margin: 12px 0 16px; padding: 0; overflow-y: auto; list-style: none; }
 .reactor-list li { display: flex; align-items: center; gap: 12px; padding: 4px; }
 .reactor-list li > span:last-child { max-width: 50%; margin-inline-start: auto; overflow-wrap: anywhere; }

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{M as A,N as _,P as C,Q as z,R as Y,S as F,a as r,aa as H,b as N,d as R,da as G,fa as K,q as $,t as q,w as T,x as B}from"./chunk-YY2O5A5C.js";import{D as p,E as L,F as J}from"./chunk-7YW6BIGV.js";var W=`
+import{M as A,N as _,P as C,Q as z,R as Y,S as F,a as r,aa as H,b as N,d as R,da as G,fa as K,q as $,t as q,w as T,x as B}from"./chunk-BJ6Q7DU2.js";import{D as p,E as L,F as J}from"./chunk-2IIUVXVD.js";var W=`
 .dialog.person-card { width: min(360px, calc(100vw - 32px)); padding-top: 32px; text-align: center; }
 .person-card > div { display: grid; grid-template-columns: minmax(0, 1fr); justify-items: center; gap: 4px; overflow-wrap: anywhere; }
 .person-card .face { width: 88px; height: 88px; margin-bottom: 8px; font-size: calc(2.25 * var(--_size)); }

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{a as i,b,d as x}from"./chunk-YY2O5A5C.js";import{r as m,x as u,y as h}from"./chunk-7YW6BIGV.js";var j=`
+import{a as i,b,d as x}from"./chunk-BJ6Q7DU2.js";import{r as m,x as u,y as h}from"./chunk-2IIUVXVD.js";var j=`
 .subject-card {
   display: flex; flex: none; align-items: center; gap: 12px; min-width: 0; padding: 10px 20px; border-bottom: 1px solid var(--_line);
   background: var(--_surface); color: inherit; text-decoration: none; outline-offset: -2px;

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{C as y,G as b,H as T,a as o,d as u,na as v,o as w,oa as x,p as g}from"./chunk-YY2O5A5C.js";import"./chunk-7YW6BIGV.js";var L=200,O=`
+import{C as y,G as b,H as T,a as o,d as u,na as v,o as w,oa as x,p as g}from"./chunk-BJ6Q7DU2.js";import"./chunk-2IIUVXVD.js";var L=200,O=`
 .thread-list { max-height: 55dvh; margin: 12px 0 16px; overflow-y: auto; }
 .thread-list .conversation { grid-template-columns: minmax(0, 1fr) auto; outline-offset: -2px; }
 `;async function U(t,s,n){let a=null,l=new Map,d=o("div",{class:"thread-list"}),i=o("button",{class:"button",onclick:t.guarded(()=>s.markRead())},t.say("readThreads")),f=o("button",{class:"button primary",onclick:()=>c.close()},t.say("closeThreads")),c=o("dialog",{class:"dialog threads","aria-labelledby":"threads-title"},o("h2",{id:"threads-title"},t.say("followedThreads")),d,o("div",{class:"row end"},i,f));function S(r){let m=()=>{c.close(),n(r)},e=l.get(r)??o("button",{class:"conversation",onclick:m});

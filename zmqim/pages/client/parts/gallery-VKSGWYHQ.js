@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{F as w,a as r,b as c,d as p}from"./chunk-YY2O5A5C.js";import{y as l}from"./chunk-7YW6BIGV.js";var m=10,x=50,b=`
+import{F as w,a as r,b as c,d as p}from"./chunk-BJ6Q7DU2.js";import{y as l}from"./chunk-2IIUVXVD.js";var m=10,x=50,b=`
 .viewer { width: 100%; max-width: none; height: 100%; max-height: none; padding: 0; border: 0; background: #0a0e0d; color-scheme: dark; color: var(--_text); }
 .viewer[open] { display: flex; flex-direction: column; }
 .viewer-head { display: flex; align-items: center; gap: 4px; padding-block: 8px 8px; padding-inline: 16px 8px; }

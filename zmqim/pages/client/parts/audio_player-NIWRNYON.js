@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{A as x,a as n,b as d,d as f}from"./chunk-YY2O5A5C.js";import"./chunk-7YW6BIGV.js";var y=[1,1.5,2],C=`
+import{A as x,a as n,b as d,d as f}from"./chunk-BJ6Q7DU2.js";import"./chunk-2IIUVXVD.js";var y=[1,1.5,2],C=`
 .player { --_ink: var(--_accent); --_on-ink: var(--_on-accent); display: flex; align-items: center; gap: 8px; padding: 6px 6px 0; }
 .own .player { --_ink: var(--_on-own); --_on-ink: var(--_own); }
 .player button { flex: none; padding: 0; border: 0; }

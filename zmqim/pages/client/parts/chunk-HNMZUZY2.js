@@ -1,3 +1,0 @@
-// Built from javascript/src. Do not edit.
-import{U as a,b as r,y as f}from"./chunk-7YW6BIGV.js";async function d(t,o,e){t.known(o,e)===""&&await t.signWanted();let n=t.known(o,e);if(n==="")throw new r("unavailable","the server has not signed the address",{status:503});return n}async function g(t,o,{thumbnail:e,signal:n}){if(!f(o))throw new r("foreign_file","the url names no file of zmqim");let s=await d(t,o,{thumbnail:e});if(!s)throw new r("file_not_found","the file is gone, or the user may not read it",{status:404});let i=await fetch(s,{signal:n});return i.ok||await a(i,o),i}async function k(t,o){
-let e={authorization:`Bearer ${o}`},n=await fetch(t,{method:"POST",headers:e,body:"{}"});return n.ok?n:a(n,t)}export{d as a,g as b,k as c};

@@ -1,0 +1,3 @@
+// Built from javascript/src. Do not edit.
+import{J as r,K as m,N as p}from"./chunk-2IIUVXVD.js";var b=1e3;function _(o,t,s){return{hits:t.messages.filter(e=>!o.at(r(e)).hides(e.from_uid)).map(e=>({conversation:o.at(r(e)).conversation,message:Object.assign(p(e),{stream:null})})),total:t.total,hasMore:s*t.limit<Math.min(t.total,b),isIncomplete:!!t.incomplete}}async function v({api:o,people:t},s,i,e,c){let a=[],h={...m(s),text:i,limit:e};for await(let n of o.pages("/channel/member_search",h)){if(c?.aborted)throw c.reason;if(a.push(...n.members)>=e)break}for(let{uid:n,name:f,avatar:l}of a)t.put(
+{uid:n,name:f,avatar:l});return a.slice(0,e)}export{v as findMembers,_ as hitsIn};
