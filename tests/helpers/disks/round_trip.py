@@ -30,6 +30,8 @@ from zmqim.topology.file_settings import FOLDER_DEFAULT
 TOPOLOGY_TEXT = f"""
 cluster = "imported"
 partitions = {OLD_PARTITIONS}
+[limits]
+reserve_file_bytes = 1_048_576
 [chat]
 threads = true
 [files]

@@ -64,6 +64,8 @@ from zmqim.topology.ring.document import ring_of
 TEXT = """
 cluster = "imported"
 partitions = 2
+[limits]
+reserve_file_bytes = 1_048_576
 [chat]
 threads = true
 [[gateway]]
