@@ -141,7 +141,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 
 
 @pytest.fixture
-def tmp_path(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Path]:
+def tmp_path(request: pytest.FixtureRequest) -> Iterator[Path]:
     """A new folder. Unit tests get one in memory, if the machine has enough free space.
 
     Stores sync each write, which takes some milliseconds on a disk. Unit tests at most kill
@@ -149,7 +149,7 @@ def tmp_path(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Path]:
     """
     is_unit = request.node.nodeid.startswith("tests/unit/")
     if not is_unit or not MEMORY.is_dir() or shutil.disk_usage(MEMORY).free < MEMORY_BYTES_MIN:
-        yield tmp_path
+        yield request.getfixturevalue("tmp_path")  # pytest's own fixture
         return
     with tempfile.TemporaryDirectory(dir=MEMORY, prefix="zmqim-test-") as folder:
         yield Path(folder)

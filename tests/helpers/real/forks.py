@@ -72,6 +72,7 @@ OWN_PATH = os.environ.get("PYTHONPATH", "")
 REQUEST_BYTES_MAX = 1 << 17
 DESCRIPTORS_MAX = 64
 PR_SET_CHILD_SUBREAPER = 36
+MADV_COLLAPSE = 25
 
 _libc = ctypes.CDLL(None, use_errno=True)
 _execute_child = subprocess.Popen._execute_child  # type: ignore[attr-defined]
@@ -268,14 +269,27 @@ def _umask() -> int:
 def _import_all() -> None:
     from zmqim import cli
     from zmqim.base import version
+    from zmqim.http_api.page_files import page_files
+    from zmqim.topology import loading
 
     for name in (*MODULES, *(f"zmqim.commands.{command}" for command in cli.COMMANDS)):
         import_module(name)
     for listener in entry_points(group="zmqim.gateways"):
         listener.load()
     version.build_text()
+    loading.load(loading.shipped("quickstart.toml"), key_needed=False)  # This compiles patterns.
+    page_files()
     assert len(os.listdir("/proc/self/task")) == 1, "an import has started a thread"
     gc.freeze()
+
+
+def _use_huge_pages() -> None:
+    """Ask Linux to join the pages of our heap. A fork then copies far fewer page table entries."""
+    for line in Path("/proc/self/maps").read_bytes().splitlines():
+        addresses, rights, _, _, inode, *_ = line.split()
+        if rights == b"rw-p" and inode == b"0":
+            start, end = (int(one, 16) for one in addresses.split(b"-"))
+            _libc.madvise(ctypes.c_void_p(start), ctypes.c_size_t(end - start), MADV_COLLAPSE)
 
 
 def _serve(requests: socket.socket) -> Start:
@@ -385,6 +399,7 @@ def _main() -> None:
         return
     gc.disable()
     _import_all()
+    _use_huge_pages()
     gc.enable()
     start = _next_program(requests)
     if added := _added_folder(os.environ):

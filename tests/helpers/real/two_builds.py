@@ -8,6 +8,7 @@ gets the new one.
 from __future__ import annotations
 
 import compileall
+import fcntl
 import os
 import shutil
 import subprocess
@@ -47,14 +48,17 @@ def export(release: str, folder: Path) -> Path:
 
 
 def shared_export(release: str, folders: pytest.TempPathFactory) -> Path:
-    """Return the source of a release in a folder with its name. All tests of this worker share it,
-    so none may change its code. Skip the test if there is no history."""
-    folder = folders.getbasetemp() / release
-    if not folder.exists():
-        try:
-            export(release, folders.mktemp("export") / "source").rename(folder)
-        except NoHistory as reason:
-            pytest.skip(str(reason))
+    """Return the source of a release in a folder with its name. All tests of this run share it, so
+    none may change its code. Skip the test if there is no history."""
+    own = folders.getbasetemp()
+    folder = (own.parent if "PYTEST_XDIST_WORKER" in os.environ else own) / release
+    with folder.with_name(f"{release}.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not folder.exists():
+            try:
+                export(release, folders.mktemp("export") / "source").rename(folder)
+            except NoHistory as reason:
+                pytest.skip(str(reason))
     return folder
 
 
