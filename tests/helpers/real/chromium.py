@@ -57,6 +57,8 @@ _THRIFT = (
     "--disable-extensions", "--disable-component-extensions-with-background-pages",
     "--disable-field-trial-config", "--v8-cache-options=none", "--js-flags=--max-opt=1",
 )  # fmt: skip
+# All tabs of the headless shell use one renderer, so a new tab starts no process.
+_ONE_RENDERER = ("--renderer-process-limit=1", "--disable-site-isolation-trials")
 # The worker of /chat/ would pass on each of the page's hundred files.
 _NO_WORKER = "if (navigator.serviceWorker) navigator.serviceWorker.register = async () => {}"
 # Chromium refuses a command with one of these messages while a tab changes its page.
@@ -147,7 +149,7 @@ class Chromium:
             "--disable-background-networking", "--disable-component-update", "--disable-sync",
             "--disable-dev-shm-usage", "--hide-scrollbars", "--remote-debugging-port=0",
             "--use-fake-device-for-media-stream", "--disable-renderer-backgrounding",
-            *_THRIFT, *more_options,
+            *_THRIFT, *(() if is_full else _ONE_RENDERER), *more_options,
         )  # fmt: skip
         self._log = (folder / "chromium.log").open("wb")
         self._process = subprocess.Popen(
