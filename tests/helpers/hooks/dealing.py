@@ -21,6 +21,8 @@ LONGEST = (
 worker has a long file while the others have nothing to do."""
 ONE_BY_ONE = (
     "tests/deployments/test_deployed_year.py",
+    "tests/property/chat/test_causes.py",
+    "tests/property/history/test_export_keeps_rights.py",
     "tests/simulation/",
     "tests/unit/storage/audit/test_damages_everywhere.py",
 )
