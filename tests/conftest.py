@@ -21,7 +21,7 @@ from coverage import Coverage
 from helpers.hooks import dealing, left_out, suites, surroundings
 from helpers.hooks.measuring import Measuring
 from helpers.hooks.starting import Starting
-from helpers.real.chromium import Chromium
+from helpers.real.chromium import ONE_RENDERER, Chromium
 from helpers.real.file_stores import file_place, seaweed  # noqa: F401 - fixtures
 from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text
 from helpers.schemas import watch
@@ -178,16 +178,23 @@ def browsers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[[boo
         @cache
         def browser(is_full: bool) -> Chromium:
             folder = tmp_path_factory.mktemp("chromium")
-            return stack.enter_context(Chromium(folder, is_full=is_full))
+            options = () if is_full else ONE_RENDERER
+            return stack.enter_context(Chromium(folder, *options, is_full=is_full))
 
         yield browser
 
 
 @pytest.fixture
 def chromium(
-    request: pytest.FixtureRequest, browsers: Callable[[bool], Chromium]
+    request: pytest.FixtureRequest,
+    browsers: Callable[[bool], Chromium],
+    tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[Chromium]:
     """A browser that the tests of a module share. The tabs of a test close at its end."""
+    if request.node.get_closest_marker("own_browser"):
+        with Chromium(tmp_path_factory.mktemp("chromium")) as browser:
+            yield browser
+        return
     browser = browsers(request.node.get_closest_marker("full_browser") is not None)
     yield browser
     browser.close_tabs()

@@ -195,6 +195,7 @@ THROUGH_ALL = """(async () => {
 })(); true"""
 
 
+@pytest.mark.own_browser
 def test_scrolling_through_ten_thousand_real_messages_keeps_few_nodes(order):
     order.say_lines(1, 10_000)
     wait_for(lambda: order.unread() == 10_000, 30, "the conversation")

@@ -87,6 +87,13 @@ class Site:
         number = next(self._numbers)
         self.say(f"fan{number % len(NAMES)}", f"{SAYINGS[number % len(SAYINGS)]} #{number}")
 
+    def chatter_then(self, count: int, text: str) -> None:
+        """Write `count` messages at the pace of a crowd, and then the text."""
+        for _ in range(count):
+            self.chatter()
+            time.sleep(0.02)
+        self.say("fan0", text)
+
     def visit(self, browser: Chromium, name: str = "", **options: object) -> Page:
         page = browser.open(f"{self.origin}/?name={name}", **options)
         page.wait("window.one?.chat?.state === 'online'")
@@ -381,16 +388,14 @@ def test_a_reader_keeps_the_place_below_the_stuck_message_of_a_host(site, chromi
     site.say("ada", "Listen")
     # The message must stay at the top, however slow this machine is.
     page.run("{ const now = Date.now(); Date.now = () => now; }")
-    with site.crowd():
-        page.wait("texts().slice(0, -60).includes('Listen')")
-    site.say("fan0", "Drawn")
+    site.chatter_then(60, "Drawn")
     page.wait("texts().at(-1) === 'Drawn' && deep.querySelector('.stuck') !== null")
 
     # A busy phone gets further messages before its next frame. They push old rows out of the list.
     page.run("window.draws = []; window.nextFrame = requestAnimationFrame")
     page.run("void (requestAnimationFrame = (draw) => draws.push(draw))")
-    with site.crowd():
-        page.wait("room.messages.slice(0, -30).some((it) => it.payload.content === 'Drawn')")
+    site.chatter_then(30, "Not drawn")
+    page.wait("room.messages.at(-1).payload.content === 'Not drawn'")
     page.run("deep.querySelector('#scroll').scrollTop -= 200")
     page.wait("room.isPaused")
     place = "deep.querySelector('#messages li:last-child').getBoundingClientRect().top"
@@ -409,6 +414,7 @@ def heap_of(page: Page) -> tuple[int, int]:
     ]
 
 
+@pytest.mark.own_browser
 @pytest.mark.timeout(600 + CROWD_SECONDS)
 def test_a_phone_keeps_its_rows_and_memory_and_holds_still_in_a_crowd(site, chromium, tmp_path):
     site.open_room("crowd")

@@ -39,6 +39,8 @@ from websockets.sync.client import connect
 FULL_PROGRAM = "chromium"
 SHELL_PROGRAM = "/usr/lib/chromium/chromium-headless-shell"
 """Debian's script in /usr/bin would stay as the parent, and the browser would outlive a kill."""
+ONE_RENDERER = ("--renderer-process-limit=1", "--disable-site-isolation-trials")
+"""With these options a new tab starts no process. The counters of memory then include all tabs."""
 START_SECONDS_MAX = 60.0
 WAIT_SECONDS = 30.0
 CLICK_ATTEMPTS_MAX = 50
@@ -57,8 +59,6 @@ _THRIFT = (
     "--disable-extensions", "--disable-component-extensions-with-background-pages",
     "--disable-field-trial-config", "--v8-cache-options=none", "--js-flags=--max-opt=1",
 )  # fmt: skip
-# All tabs of the headless shell use one renderer, so a new tab starts no process.
-_ONE_RENDERER = ("--renderer-process-limit=1", "--disable-site-isolation-trials")
 # The worker of /chat/ would pass on each of the page's hundred files.
 _NO_WORKER = "if (navigator.serviceWorker) navigator.serviceWorker.register = async () => {}"
 # Chromium refuses a command with one of these messages while a tab changes its page.
@@ -149,7 +149,7 @@ class Chromium:
             "--disable-background-networking", "--disable-component-update", "--disable-sync",
             "--disable-dev-shm-usage", "--hide-scrollbars", "--remote-debugging-port=0",
             "--use-fake-device-for-media-stream", "--disable-renderer-backgrounding",
-            *_THRIFT, *(() if is_full else _ONE_RENDERER), *more_options,
+            *_THRIFT, *more_options,
         )  # fmt: skip
         self._log = (folder / "chromium.log").open("wb")
         self._process = subprocess.Popen(
