@@ -136,8 +136,9 @@ export class LiveRoom {
 
   /**
    * Hold `messages` still, or with `on` false resume. `last` is the last rendered message: later
-   * ones wait too, unless they have pushed it out. Edits and deletions still apply. If the client
-   * enters the room again, it drops all but the newest 50 messages.
+   * ones wait too. If `last` is older than the newest 200, the pause holds these. Edits and
+   * deletions still apply. If the client enters the room again, it drops all but the newest 50
+   * messages.
    * @param {Message} [last]
    */
   pause(on = true, last) {
