@@ -58,8 +58,9 @@ _PLUG_IN: Final = "released_failures"
 _LATER_WARNINGS: Final = (
     "-Wignore::DeprecationWarning",
     "-Wignore:It looks like `register_random`",
+    "-Wignore:Implicitly cleaning up <HTTPError:ResourceWarning",
 )
-"""A library can start to warn after the release, whose tests then cannot change any more."""
+"""Python or a library can start to warn after the release, whose tests cannot change any more."""
 
 
 def main() -> int:
