@@ -1,5 +1,5 @@
 # make up      start a cluster on this machine and chat: see README.md
-# make test    run the quick tests, in 1 to 2 minutes on 2 cores
+# make test    run the quick tests, in 3 to 5 minutes on 2 cores
 # `make help` lists the rest.
 
 BIN := .venv/bin
