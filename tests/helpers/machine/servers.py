@@ -21,6 +21,7 @@ from pathlib import Path
 from threading import Thread
 from urllib.parse import urlsplit
 
+from helpers.machine.private_folders import script_that_shows_zmqim
 from helpers.repository import ROOT
 
 from tools.chaos.network_namespace import namespace
@@ -54,7 +55,7 @@ for folder in /etc /opt /root /usr/local; do
     layers=lowerdir=$folder,upperdir=memory/upper$folder,workdir=memory/work$folder
     mount -t overlay -o "$layers" overlay $folder
 done
-chmod 755 /root # It may have the Python of the tests, which the user of a service runs.
+@SHOW_ZMQIM@
 mount -t tmpfs -o size=20g,mode=755 tmpfs /var
 mkdir -p /var/lib /var/log /var/backups
 cp -r --remove-destination files/. /
@@ -168,7 +169,7 @@ class Site:
     def __init__(self, folder: Path, subnet: str, files: Mapping[str, str]) -> None:
         self._folder = folder
         (folder / "memory").mkdir(parents=True)
-        (folder / "server.sh").write_text(SERVER)
+        (folder / "server.sh").write_text(_filled(SERVER))
         shutil.copytree(ROOT / "deploy", folder / f"files{HOME}/zmqim/deploy")
         programs = {"ssh": SSH, "systemctl": SYSTEMCTL, "apt-get": APT_GET, "python3": PYTHON}
         programs["journalctl"] = "#!/bin/sh\ntail /var/log/journal\n"
@@ -248,6 +249,7 @@ def _filled(script: str) -> str:
     words = {
         "HOME": HOME,
         "OUTSIDE": OUTSIDE,
+        "SHOW_ZMQIM": script_that_shows_zmqim(),
         "ZMQIM": str(Path(sys.executable).with_name("zmqim")),
     }
     for name, word in words.items():

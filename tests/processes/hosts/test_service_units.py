@@ -11,7 +11,6 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -19,6 +18,7 @@ from pathlib import Path
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.machine.certificates import Authority
+from helpers.machine.private_folders import script_that_shows_zmqim
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from tools.ports import free_ports
@@ -28,14 +28,6 @@ from zmqim.topology import parse
 
 USER = 12_321
 LOW_PORT = 844
-SHOW_PYTHON = """
-if [ "${PREFIX#/root/}" != "$PREFIX" ]; then
-  mkdir -p /mnt && mount -t tmpfs tmpfs /mnt && mkdir /mnt/python && mount --bind "$PREFIX" \
-    /mnt/python && mount -t tmpfs -o mode=755 tmpfs /root && mkdir -p "$PREFIX" &&
-  mount --move /mnt/python "$PREFIX"
-fi
-"""
-"""An ordinary user cannot enter the folder of root, which may have the Python of these tests."""
 
 
 @pytest.fixture
@@ -59,7 +51,7 @@ def as_a_service(cluster: RunningCluster) -> str:
     data = shlex.quote(str(cluster.data))
     user = f"--reuid {USER} --regid {USER} --clear-groups --inh-caps=-all --bounding-set=-all"
     script = (
-        f"PREFIX={shlex.quote(sys.base_prefix)}\n{SHOW_PYTHON}\n"
+        f"{script_that_shows_zmqim()}"
         f"mount --bind {data} {data} && mount -o remount,bind,ro / && "
         f'exec prlimit --nofile={files} setpriv {user} --no-new-privs "$@"'
     )
