@@ -8,7 +8,6 @@ from xdist.scheduler import LoadFileScheduling
 LONGEST = (
     "tests/deployments/test_deployed_year.py",
     "tests/deployments/test_deployed_kubernetes.py",
-    "tests/simulation/test_many_hosts.py",
     "tests/processes/upgrades/test_rolling_upgrade.py",
     "tests/processes/hosts/",
     "tests/processes/damage/test_power_cut_states.py",
